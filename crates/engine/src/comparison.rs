@@ -50,13 +50,13 @@ impl Project {
         options.cache.get_or_insert_default();
         // A digest depends on all inputs of its release, so it does not show whether a value changed.
         options.allow_secret_digests = false;
+        options.is_comparison = true;
         let head = Revision::render(self.clone(), options.clone())?;
         if let Some(shard) = head.snapshot.shard() {
             options.head_entrypoints.clone_from(&shard.entrypoints);
         }
         let base = base.as_base_of(self, &mut options.entrypoints);
         let mut revisions = [Revision::render(base, options)?, head];
-        keep_declared_roots(&mut revisions)?;
         let mut comparison = Comparison::of_revisions(&mut revisions)?;
         if revisions.iter().any(|it| inactive::exists(&it.snapshot)) {
             for revision in &mut revisions {
@@ -82,25 +82,6 @@ impl Project {
         }
         Ok(comparison)
     }
-}
-
-/// Keeps a change from lowering its own errors by making a cluster look like a template or an add-on.
-fn keep_declared_roots([base, head]: &mut [Revision<'_>; 2]) -> Result<(), Error> {
-    for rendered in head.snapshot.entrypoints() {
-        let root = rendered.components.first();
-        let has_manifest = root.is_some_and(|root| root.object.is_some());
-        let mut earlier = base.snapshot.entrypoints().iter();
-        if rendered.guessed
-            && has_manifest
-            && earlier.any(|old| old.entrypoint == rendered.entrypoint && !old.guessed)
-        {
-            head.options.declared.push(rendered.entrypoint.clone());
-        }
-    }
-    if head.options.declared.is_empty() {
-        return Ok(());
-    }
-    head.render_again()
 }
 
 /// One side of a comparison, with the means to render it again.

@@ -59,8 +59,8 @@ pub struct RenderOptions<'a> {
     pub(crate) builds_inactive: bool,
     /// Those of `entrypoints` that the user has not named, and that therefore remain guesses.
     pub(crate) unconfirmed: Vec<EcoString>,
-    /// The entrypoints whose root is no guess, because the base of a comparison declares it.
-    pub(crate) declared: Vec<EcoString>,
+    /// Whether the revision is one of two. A cluster then runs it, so it is no template or add-on.
+    pub(crate) is_comparison: bool,
     /// The search for entrypoints that selecting them took, with the same `cache`.
     pub(crate) scanned: Option<Arc<flux::internal::Scanned>>,
     /// Makes the render fail before its next build.
@@ -130,6 +130,7 @@ impl Project {
             is_cancelled: &|| options.cancellation.is_stopped(),
             builds_inactive: options.builds_inactive,
             stand_ins: Some(&options.stand_ins).filter(|it| !it.is_empty()),
+            is_comparison: options.is_comparison,
             is_shard: plan.as_ref().and_then(Plan::entrypoints).is_some(),
             entrypoints: &own_settings,
         };
@@ -166,7 +167,6 @@ impl Project {
         cache.record_render();
         for rendered in &mut repository.worlds {
             rendered.versions.replaces_flux_crds = self.upgrades_flux;
-            rendered.guessed &= !options.declared.contains(&rendered.entrypoint);
             if unconfirmed.contains(&rendered.entrypoint) {
                 (rendered.bootstrap_facts)
                     .retain(|fact| fact.provides != model::Provision::Entrypoint);
@@ -179,6 +179,18 @@ impl Project {
         };
         let shard =
             plan.map(|plan| pool::install(|| plan.finish(self.tree(), &settings, &mut repository)));
+        for rendered in repository
+            .worlds
+            .iter_mut()
+            .filter(|_| options.is_comparison)
+        {
+            rendered.bootstrap_facts.push(model::BootstrapFact {
+                provides: model::Provision::Running,
+                origin: model::FactOrigin::RootFile,
+                file: rendered.entrypoint.clone(),
+                line: 1,
+            });
+        }
         let is_empty = match &shard {
             Some(shard) => shard.entrypoints.is_empty(),
             None => repository.worlds.is_empty(),

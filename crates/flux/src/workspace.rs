@@ -101,6 +101,8 @@ pub(crate) struct Workspace<'a> {
     pub builds_inactive: bool,
     /// Whether other jobs render the remaining entrypoints.
     pub is_shard: bool,
+    /// Whether the revision is compared with another.
+    pub is_comparison: bool,
     /// Whether the result is no longer needed.
     pub is_cancelled: &'a (dyn Fn() -> bool + Sync),
     /// Set if builds are reused.
@@ -129,6 +131,7 @@ impl<'a> Workspace<'a> {
             controller_args: config::ControllerArgs::default(),
             builds_inactive: false,
             is_shard: false,
+            is_comparison: false,
             is_cancelled: &|| false,
             cached: None,
             chart_cache: Arc::default(),

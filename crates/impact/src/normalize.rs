@@ -5,9 +5,6 @@ use yaml::{Node, SourceMap, Step};
 
 const GENERATED: &str = "<generated>";
 
-/// The characters in a name suffix of kustomize, which has ten of them.
-const KUSTOMIZE_HASH: &str = "2456789bcdfghkmt";
-
 /// Returns an object without generated values, and with the ciphertext of encrypted ones.
 pub(crate) fn content(owner: &Component, object: &Object, source_map: &SourceMap) -> Node {
     let mut node = Node::clone(&object.node);
@@ -80,7 +77,7 @@ pub(crate) fn name_stem(object: &Object) -> Option<&str> {
         return Some(&object.template.as_ref()?.path);
     }
     let (stem, suffix) = object.identity.name.rsplit_once('-')?;
-    let is_hash = suffix.len() == 10 && suffix.chars().all(|c| KUSTOMIZE_HASH.contains(c))
+    let is_hash = model::internal::without_hash(&object.identity.name).is_some()
         || suffix.len() >= 6 && suffix.chars().all(|c| c.is_ascii_hexdigit());
     // Replacing a volume must not look like a rename.
     (is_hash

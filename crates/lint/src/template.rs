@@ -1,7 +1,7 @@
 //! Recognises the build errors of a template that its setup resolves.
 
 use link::Linked;
-use model::internal::has_placeholder;
+use model::internal::{has_placeholder, may_be_template};
 use model::{Component, Fault, Problem};
 
 use crate::Sink;
@@ -9,18 +9,14 @@ use crate::Sink;
 /// The files that `flux bootstrap` writes.
 const BOOTSTRAP_FILES: [&str; 2] = ["gotk-components.yaml", "gotk-sync.yaml"];
 
-/// Returns why the setup of a template may resolve an error, as a clause. A repository whose root
-/// is declared, now or in the base, has been set up.
+/// Returns why the setup of a template may resolve an error, as a clause.
 pub(crate) fn doubt(
     linked: &Linked<'_>,
     component: &Component,
     problem: &Problem,
     sink: &Sink<'_>,
 ) -> Option<&'static str> {
-    let was_declared = sink
-        .change()
-        .is_some_and(|change| !change.base.world.guessed);
-    if was_declared || !link::internal::is_root_guessed(linked) {
+    if linked.config.strict || !may_be_template(linked.world) {
         return None;
     }
     let (message, span, fault) = match problem {

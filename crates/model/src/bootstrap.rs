@@ -34,10 +34,13 @@ pub enum Provision {
     /// Downloaded manifests, by the path of their URL.
     Bundle(EcoString),
     /// A platform of the catalog, by its name.
+    #[doc(hidden)]
     Platform(EcoString),
     /// The absence of a component that a platform would install, such as the Traefik of k3s.
+    #[doc(hidden)]
     Disabled(EcoString),
     /// An API version that `--runtime-config` enables, or `api/all`, `api/beta` or `api/alpha`.
+    #[doc(hidden)]
     ApiVersion(EcoString),
     /// An object in a hidden directory, which tests use in place of one from outside Git.
     #[doc(hidden)]
@@ -45,6 +48,12 @@ pub enum Provision {
     /// An object of this component whose kind and name are encrypted.
     #[doc(hidden)]
     Encrypted(crate::ComponentId),
+    /// A webhook that mutates Kustomizations.
+    #[doc(hidden)]
+    KustomizationWebhook,
+    /// The cluster itself: a comparison takes it to be running.
+    #[doc(hidden)]
+    Running,
     /// What a file of a suspended or failing Kustomization defines.
     Unbuilt(crate::ComponentId, Box<Provision>),
     /// The root itself: the user has named this entrypoint. It precedes all other facts.

@@ -13,6 +13,9 @@ use crate::{Component, RenderedEntrypoint, Spec};
 /// The most items that the index in a `targetPath` creates.
 const MAX_INDEX: usize = 1000;
 
+/// The longest `targetPath` that Flux's CRD accepts.
+const MAX_PATH: usize = 250;
+
 /// The contribution of one entry of `valuesFrom`.
 pub struct ValuesLayer {
     /// The values.
@@ -107,7 +110,7 @@ fn layer(entry: &Node, source: &Node) -> Option<ValuesLayer> {
         Some(path) => {
             let scalar = yaml::manifest_to_json(&text, FileId::NONE, false).ok();
             let flag = scalar.filter(|it| it.as_bool().is_some());
-            nested(path, flag.unwrap_or_else(|| Node::string(text)))?
+            at_target_path(path, flag.unwrap_or_else(|| Node::string(text)))?
         }
         None => yaml::manifest_to_json(&text, FileId::NONE, false)
             .ok()
@@ -134,7 +137,10 @@ pub fn secret_value(secret: &Node, key: &str) -> Option<EcoString> {
 }
 
 /// Returns the mappings and lists that a `targetPath` creates around a value.
-fn nested(path: &str, mut node: Node) -> Option<Node> {
+pub fn at_target_path(path: &str, mut node: Node) -> Option<Node> {
+    if path.len() > MAX_PATH {
+        return None;
+    }
     for step in path.replace("\\.", "\0").rsplit('.') {
         let mut parts: Vec<&str> = step.split('[').collect();
         for index in parts.drain(1..).rev() {
@@ -156,15 +162,19 @@ pub fn merge_mappings(values: &mut Node, stronger: &Node) {
         *values = stronger.clone();
         return;
     }
+    let Some(entries) = values.entries_mut() else {
+        return;
+    };
+    let keys = entries.iter().map(|entry| entry.key.text().cloned());
+    let positions: HashMap<_, usize> = keys.zip(0..).collect();
     for entry in stronger.entries() {
-        match values.get_mut(entry.key.text().map_or("", |it| it)) {
-            Some(old) if old.is_map() && entry.value.is_map() => merge_mappings(old, &entry.value),
-            Some(old) => *old = entry.value.clone(),
-            None => {
-                if let Some(entries) = values.entries_mut() {
-                    entries.push(entry.clone());
-                }
+        let position = positions.get(&entry.key.text().cloned());
+        match position.and_then(|at| entries.make_mut().get_mut(*at)) {
+            Some(old) if old.value.is_map() && entry.value.is_map() => {
+                merge_mappings(&mut old.value, &entry.value)
             }
+            Some(old) => old.value = entry.value.clone(),
+            None => entries.push(entry.clone()),
         }
     }
 }

@@ -73,12 +73,13 @@ pub mod internal {
         are_peers, identifying_words, is_cluster_directory, is_cluster_name, is_shared, is_unused,
     };
     pub use crate::effective_values::{
-        ValuesLayer, all_effective_values, effective_values, merge_mappings, merge_values,
-        secret_value,
+        ValuesLayer, all_effective_values, at_target_path, effective_values, merge_mappings,
+        merge_values, secret_value,
     };
     pub use crate::ignored::MarkerFault;
     pub use crate::lease::Lease;
-    pub use crate::placeholder::{has_placeholder, is_template_url};
+    pub use crate::object::without_hash;
+    pub use crate::placeholder::{has_placeholder, is_template_url, may_be_template};
     pub use crate::values::{
         Lost, UNKNOWN_HASH, ValueChange, ValueFault, ValuePath, ValueProblem, display_chart,
         display_path, without_placeholders,

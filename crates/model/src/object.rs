@@ -140,3 +140,9 @@ impl Object {
         self.node.str_at(&["metadata", "labels", name])
     }
 }
+
+/// Returns a name without the hash that a generator of kustomize appends, if it has one.
+pub fn without_hash(name: &str) -> Option<&str> {
+    let (stem, hash) = name.rsplit_once('-')?;
+    (hash.len() == 10 && hash.chars().all(|c| "2456789bcdfghkmt".contains(c))).then_some(stem)
+}

@@ -1,5 +1,7 @@
 //! Recognises the placeholders of a template, which its setup replaces before Flux sees them.
 
+use crate::{Provision, RenderedEntrypoint};
+
 /// Words that ask the reader to replace them, without their separators.
 const REQUESTS: [&str; 11] = [
     "changeme",
@@ -15,6 +17,16 @@ const REQUESTS: [&str; 11] = [
     "youruser",
 ];
 
+/// The words in a placeholder for the owner of a repository, such as `GITHUB_USER`.
+const OWNER_WORDS: [&str; 6] = ["ACCOUNT", "NAME", "ORG", "OWNER", "USER", "USERNAME"];
+
+/// Whether an entrypoint may be a template: its root is a guess, and no cluster is taken to run it.
+pub fn may_be_template(rendered: &RenderedEntrypoint) -> bool {
+    let mut facts = rendered.bootstrap_facts.iter();
+    rendered.guessed
+        && !facts.any(|it| matches!(it.provides, Provision::Entrypoint | Provision::Running))
+}
+
 /// Whether a value that is invalid, or names nothing, looks like `<name>`, `{{ name }}`,
 /// `CLUSTER_NAME` or `change-me`. Valid values have such parts too, so it decides nothing alone.
 pub fn has_placeholder(text: &str) -> bool {
@@ -23,10 +35,15 @@ pub fn has_placeholder(text: &str) -> bool {
 
 /// Whether the URL of a source has a placeholder.
 pub fn is_template_url(url: &str) -> bool {
-    // Projects and repositories do have names like `K8S_CONFIG`, unlike hosts and owners.
+    // Projects and repositories do have names like `K8S_CONFIG`, unlike hosts.
     let address = url.split_once("://").map_or(url, |(_, address)| address);
-    let mut host_and_owner = address.split('/').take(2);
-    has_evident_placeholder(url) || host_and_owner.any(has_constant)
+    let mut parts = address.split('/');
+    let names_owner = |part: &str| part.split('_').any(|word| OWNER_WORDS.contains(&word));
+    has_evident_placeholder(url)
+        || parts.next().is_some_and(has_constant)
+        || parts
+            .next()
+            .is_some_and(|owner| has_constant(owner) && names_owner(owner))
 }
 
 fn has_evident_placeholder(text: &str) -> bool {
@@ -34,10 +51,11 @@ fn has_evident_placeholder(text: &str) -> bool {
         let rest = text.split_once(open).map(|(_, rest)| rest);
         rest.is_some_and(|rest| rest.find(close).is_some_and(|length| length > 0))
     };
+    let is_capitals = |word: &str| !word.contains(|c: char| c.is_ascii_lowercase());
     let letters = text.replace(['-', '_'], "").to_ascii_lowercase();
     encloses("<", ">")
         || encloses("{{", "}}")
-        || encloses("__", "__")
+        || text.split("__").skip(1).step_by(2).any(is_capitals) && encloses("__", "__")
         || REQUESTS.iter().any(|word| letters.contains(word))
 }
 

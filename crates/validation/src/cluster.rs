@@ -12,7 +12,7 @@ use schema::{FluxRelease, Schema};
 use yaml::{Node, Text};
 
 use crate::definitions::Definitions;
-use crate::{Applied, ValidationCache, applier, instance};
+use crate::{Applied, ValidationCache, applier};
 
 /// A target cluster with its objects and schemas.
 pub struct Cluster<'a> {
@@ -31,7 +31,7 @@ pub struct Cluster<'a> {
     pub(crate) definitions: Definitions<'a>,
     pub(crate) cache: Option<&'a ValidationCache>,
     /// The patches that the Flux Operator applies to Flux's manifests.
-    pub(crate) instance_patches: Vec<Node>,
+    pub(crate) instance_patches: std::sync::OnceLock<Vec<Node>>,
     schemas: FxHashMap<[Text; 3], Vec<Schema>>,
     mutators: Vec<&'a Object>,
 }
@@ -93,10 +93,7 @@ impl<'a> Cluster<'a> {
             name,
             kubernetes: entrypoint.versions.kubernetes,
             flux: FluxRelease(entrypoint.versions.flux),
-            instance_patches: objects
-                .iter()
-                .flat_map(|it| instance::patches(it, &objects))
-                .collect(),
+            instance_patches: Default::default(),
             objects,
             definitions,
             cache: None,

@@ -20,21 +20,15 @@ pub(crate) enum Effect {
 }
 
 /// Returns the entries of `kustomize.patches` in a FluxInstance, or in the values of its chart.
-pub(crate) fn patches(applied: &Applied<'_>, all: &[Applied<'_>]) -> Vec<Node> {
+fn patches(applied: &Applied<'_>, all: &[Applied<'_>]) -> Vec<Node> {
     let (identity, node) = (&applied.object.identity, &applied.object.node);
     let patches = match identity.kind.as_str() {
         "FluxInstance" => node.path(&["spec", "kustomize", "patches"]).cloned(),
         "HelmRelease" => {
-            // Parsing the values files of every release would be slow.
-            let is_flux = identity.name.contains("flux") || identity.namespace.contains("flux");
             let values = model::internal::effective_values(node, |kind, name| {
-                if !is_flux {
-                    return None;
-                }
-                let mut objects = all.iter().map(|it| it.object);
-                let source = objects.find(|it| {
+                let source = all.iter().map(|it| it.object).find(|it| {
                     let own = &it.identity;
-                    own.kind == kind && own.name == name && own.namespace == identity.namespace
+                    own.name == name && own.kind == kind && own.namespace == identity.namespace
                 })?;
                 Some(Node::clone(&source.node))
             });
@@ -65,7 +59,11 @@ pub(crate) fn effect(
     if is_operator_kind(violation, value) && has_instance(cluster) {
         return Effect::Accepted;
     }
-    let effects = cluster.instance_patches.iter().filter_map(|entry| {
+    let entries = cluster.instance_patches.get_or_init(|| {
+        let all = &cluster.objects;
+        all.iter().flat_map(|it| patches(it, all)).collect()
+    });
+    let effects = entries.iter().filter_map(|entry| {
         let patch = yaml::manifest_to_json(entry.str_at(&["patch"])?, FileId::NONE, false).ok()?;
         if !selects(entry, &patch, &crd) {
             return None;

@@ -267,11 +267,8 @@ fn doubt(
 
 /// Whether the setup of a template may replace the value before Flux applies it.
 fn is_placeholder(cluster: &Cluster<'_>, applied: &Applied<'_>, violation: &Violation) -> bool {
-    let facts = &cluster.entrypoint.bootstrap_facts;
-    let is_named = facts
-        .first()
-        .is_some_and(|fact| fact.provides == model::Provision::Entrypoint);
-    if !cluster.entrypoint.guessed || is_named || violation.kind == Kind::UnknownField {
+    if !model::internal::may_be_template(cluster.entrypoint) || violation.kind == Kind::UnknownField
+    {
         return false;
     }
     let Some(field) = Field::at_span(&applied.node, violation.span) else {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use engine::{Analysis, DependencyGraph, Snapshot};
 use evidence::{Assumption, Entrypoint, Release, Status, Verdict};
 use link::Linked;
+use link::internal::Doubt;
 use model::{Component, State};
 
 use crate::attribution::{Attribution, ROOT, dependency_keys, is_kustomization, verdict_key};
@@ -36,6 +37,7 @@ pub fn verdicts(analysis: &Analysis, options: &Options) -> Vec<Entrypoint> {
             builder.add_components(options);
             builder.add_findings(&result.findings);
             builder.add_assumptions();
+            builder.add_unproven_needs();
             builder.add_skipped_policies(&result.findings);
             builder.finish(options.is_partial || result.left_out > 0)
         })
@@ -171,6 +173,25 @@ impl<'a> Builder<'a> {
                 } else {
                     let claim = format!("`{name}` admits its objects, although {reason}");
                     self.assume(users, &claim, None);
+                }
+            }
+        }
+    }
+
+    /// Keeps a component from passing if only something unavailable may provide what it needs.
+    fn add_unproven_needs(&mut self) {
+        let linked = self.linked;
+        for import in &linked.imports {
+            let doubt = link::internal::missing(linked, import).and_then(|it| it.doubt);
+            let Some(Doubt::Unavailable(provider)) = doubt else {
+                continue;
+            };
+            let (item, provider) = (&import.place.item, linked.name(provider));
+            let gap = self.redact(&format!("{item} is missing unless `{provider}` creates it"));
+            for owner in self.attribution.all_owners([import.component]) {
+                let gaps = &mut self.verdict(owner).not_proven;
+                if !gaps.contains(&gap) {
+                    gaps.push(gap.clone());
                 }
             }
         }

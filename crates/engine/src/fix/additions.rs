@@ -12,10 +12,6 @@ use super::Analyses;
 use super::candidate::Candidate;
 use super::objection::{Objection, Suspects, Symptom, files_of, in_cluster};
 
-/// The characters and the length of the hash that kustomize appends to generated names.
-const HASH_ALPHABET: &str = "2456789bcdfghkmt";
-const HASH_LEN: usize = 10;
-
 /// Requires that each new object is missed by an error, or belongs to a component that the batch
 /// repairs.
 pub(super) fn require_need(
@@ -134,9 +130,11 @@ fn keys(component: &Component) -> impl Iterator<Item = Key<'_>> {
 /// Leaves out the API group, which a conversion can change, and the hash of generated data.
 fn key<'a>(component: &'a Component, object: &'a Object) -> Key<'a> {
     let identity = &object.identity;
-    let is_hash = |it: &str| it.len() == HASH_LEN && it.chars().all(|c| HASH_ALPHABET.contains(c));
-    let name = match (identity.kind.as_str(), identity.name.rsplit_once('-')) {
-        ("ConfigMap" | "Secret", Some((name, suffix))) if is_hash(suffix) => name,
+    let name = match (
+        identity.kind.as_str(),
+        model::internal::without_hash(&identity.name),
+    ) {
+        ("ConfigMap" | "Secret", Some(name)) => name,
         _ => &identity.name,
     };
     [

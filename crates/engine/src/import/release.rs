@@ -33,9 +33,7 @@ fn items<'n>(node: &'n Node, path: &[&str]) -> &'n [Node] {
 
 /// Returns the values that a `targetPath` sets. Indexes into lists are not supported.
 fn nested(path: &str, value: Node) -> Option<Node> {
-    let path = path.replace("\\.", "\0");
-    let keys = path.rsplit('.').map(|key| key.replace('\0', "."));
-    (!path.contains('[')).then(|| keys.fold(value, |value, key| Node::map([(key, value)])))
+    model::internal::at_target_path(path, value).filter(|_| !path.contains('['))
 }
 
 /// Parses the value of a `targetPath`, which has the syntax of `--set` unless it is `literal`.

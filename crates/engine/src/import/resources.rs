@@ -342,12 +342,7 @@ impl Importer<'_> {
             let words = name.split(|c: char| !c.is_ascii_alphanumeric());
             let name = Vec::from_iter(words.filter(|word| !word.is_empty())).join("-");
             // A generator appends a hash that changes with the content.
-            let is_hash =
-                |end: &str| end.len() == 10 && end.chars().all(|c| "2456789bcdfghkmt".contains(c));
-            let name = name
-                .rsplit_once('-')
-                .filter(|it| is_hash(it.1))
-                .map_or(&*name, |it| it.0);
+            let name = model::internal::without_hash(&name).unwrap_or(&name);
             let name = match name.strip_prefix(package) {
                 Some(rest) if rest.is_empty() || rest.starts_with('-') => rest,
                 _ => name,

@@ -118,6 +118,8 @@ pub struct Extras<'a> {
     pub stand_ins: Option<&'a StandIns>,
     /// Whether other jobs render the remaining entrypoints.
     pub is_shard: bool,
+    /// Whether a root's manifest declares it even if it looks like a template or an add-on.
+    pub is_comparison: bool,
     /// The entrypoints whose externals and `repo_source` differ from the shared settings.
     pub entrypoints: &'a [(EcoString, Settings)],
 }
@@ -145,6 +147,7 @@ pub fn render_with_charts(
     workspace.controller_args = controller_args;
     workspace.builds_inactive = extras.builds_inactive;
     workspace.is_shard = extras.is_shard;
+    workspace.is_comparison = extras.is_comparison;
     workspace.is_cancelled = extras.is_cancelled;
     workspace.use_cache(extras.cache.0, extras.unstored, extras.cache.1);
     let scanned = (extras.scanned).filter(|scanned| workspace.adopt(&scanned.artifacts));

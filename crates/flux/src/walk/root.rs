@@ -18,9 +18,9 @@ use crate::{layout, spec};
 impl Walk<'_> {
     /// Whether the entrypoint may be no cluster, or only a part of one.
     pub(super) fn is_guessed(&self) -> bool {
-        !self.entrypoint.has_manifest()
-            || self.entrypoint.bootstrap.is_add_on
-            || self.placeholder().is_some()
+        let looks_partial = || self.entrypoint.bootstrap.is_add_on || self.placeholder().is_some();
+        // A wrong guess must not lower the errors of a change.
+        !self.entrypoint.has_manifest() || !self.workspace.is_comparison && looks_partial()
     }
 
     /// Returns the location of a placeholder in the root's URL or path, which shows that the

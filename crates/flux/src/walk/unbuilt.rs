@@ -165,6 +165,17 @@ impl Reader {
             };
             self.add(created.kind.kind, namespace, &created.name);
         }
+        if identity.kind == "MutatingWebhookConfiguration" {
+            let mut mutates = false;
+            node.each_scalar(&mut |_, value| {
+                mutates |= matches!(
+                    value.as_str(),
+                    Some("kustomize.toolkit.fluxcd.io" | "kustomizations")
+                );
+            });
+            self.found
+                .extend(mutates.then_some(Provision::KustomizationWebhook));
+        }
         if identity.kind == "HelmRelease" {
             let names = [&identity.name, text(&["spec", "chart", "spec", "chart"])];
             let names = names.into_iter().filter(|name| !name.is_empty());

@@ -74,22 +74,27 @@ impl Linked<'_> {
                 .or_else(by_workload)
                 .or_else(|| self.search_index().possible_creator(need.resource, true))
                 .or_else(|| self.custom_resource(need).map(ProviderEvidence::of_object))
-                .or_else(|| self.unbuilt_custom_resource(need))
                 .or_else(|| {
                     Some(self.evidence_of(self.unrendered_provider(need)?, "is a likely provider"))
                 })
-                .or_else(|| self.suggestive_file(need))
         };
         let guess = |evidence| ProviderEvidence {
             is_guess: !self.is_created_by_own_chart(need),
             ..evidence
         };
-        need.imports
-            .iter()
-            .find_map(by_person)
-            .map(guess)
-            .or_else(|| self.platform_provider(need))
-            .or_else(|| in_git().map(guess))
+        if let Some(evidence) = need.imports.iter().find_map(by_person) {
+            return Some(guess(evidence));
+        }
+        let platform = self.platform_provider(need);
+        if platform.as_ref().is_some_and(|it| !it.is_guess) {
+            return platform;
+        }
+        in_git().map(guess).or_else(|| {
+            let evidence = platform
+                .or_else(|| self.unbuilt_custom_resource(need))
+                .or_else(|| self.suggestive_file(need))?;
+            Some(evidence.guessed().weak())
+        })
     }
 
     /// Looks for an encrypted file that is named after a resource, or for a stand-in for tests.
@@ -128,7 +133,9 @@ impl Linked<'_> {
     /// Like [`Self::custom_resource`], in the files of a suspended or failing Kustomization.
     fn unbuilt_custom_resource(&self, need: Need<'_>) -> Option<ProviderEvidence> {
         let wanted = need.non_flux_name()?;
-        let names = prefixes(wanted).map(|it| Topic::Name(it.into()));
+        let tails = wanted.match_indices('-').map(|(at, _)| &wanted[at + 1..]);
+        let parts = tails.chain([wanted]).flat_map(prefixes);
+        let names = parts.map(|it| Topic::Name(it.into()));
         let is_owner = |fact: &&BootstrapFact| {
             matches!(content(fact), Provision::Object { kind, namespace, .. }
                 if namespace == need.namespace && kind != need.item.kind() && may_have_operator(kind))
@@ -248,8 +255,18 @@ impl Linked<'_> {
     /// CRD is reported as a likely deadlock instead.
     pub(crate) fn is_in_time(&self, at: usize, need: Need<'_>) -> bool {
         let before = LazyCell::new(|| self.events_before(at));
-        (need.imports.iter())
-            .all(|it| it.cause == Cause::CustomResource || !before.contains(&it.event()))
+        // What the bootstrap applies beside a root does not wait for that root.
+        let is_bootstrapped = || {
+            let candidate = &self.world.components[at];
+            let own = ClusterResourceRef::of_component(candidate);
+            !candidate.key.kind.installs_chart()
+                && self.bootstrap_evidence(Need::new(&own, &[])).is_some()
+        };
+        need.imports.iter().all(|import| {
+            import.cause == Cause::CustomResource
+                || !before.contains(&import.event())
+                || self.is_root(import.component) && import.component != at && is_bootstrapped()
+        })
     }
 
     /// Whether an unavailable chart has only a namespace in common with a rendered release that

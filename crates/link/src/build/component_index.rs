@@ -19,7 +19,7 @@ pub(crate) enum Topic {
     Scripted(EcoString),
     /// The charts whose name starts with a word.
     Chart(EcoString),
-    /// All charts, bundles and CRDs.
+    /// All charts, bundles, CRDs and webhooks.
     Installations,
     /// The stand-ins of a name.
     StandIn(EcoString),
@@ -113,7 +113,7 @@ impl ComponentIndex {
                 add(Topic::Installations);
                 add(Topic::Chart(words(name).next().unwrap_or_default().into()));
             }
-            Provision::Bundle(_) => add(Topic::Installations),
+            Provision::Bundle(_) | Provision::KustomizationWebhook => add(Topic::Installations),
             Provision::Encrypted(_) => add(Topic::Encrypted),
             Provision::StandIn(object) => {
                 if let Provision::Object { name, .. } = &**object {

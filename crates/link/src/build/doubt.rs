@@ -13,10 +13,6 @@ use crate::types::{
     Cause, ClusterResourceRef, Doubt, Need, Phase, ResourceRef, component_key, has_value,
 };
 
-/// The characters of the hash that kustomize appends to a generated name.
-const HASH_ALPHABET: &str = "2456789bcdfghkmt";
-const HASH_LEN: usize = 10;
-
 impl Linked<'_> {
     /// Returns the first reason why a resource may exist although nothing rendered provides it.
     /// `is_in_outside_namespace` is set if something other than Git creates its namespace.
@@ -94,7 +90,7 @@ impl Linked<'_> {
             let identity = &object.identity;
             identity.kind == need.item.kind()
                 && identity.namespace == need.namespace
-                && has_hash(&identity.name)
+                && model::internal::without_hash(&identity.name).is_some()
                 && !self
                     .search_index()
                     .imported
@@ -194,10 +190,4 @@ fn templates_may_provide(component: &Component, need: Need<'_>) -> bool {
     let text = text.unwrap_or_default();
     let kinds = [need.item.kind(), "Kustomization", "HelmRelease"];
     kinds.iter().any(|kind| has_word(&text, kind))
-}
-
-fn has_hash(name: &str) -> bool {
-    name.rsplit_once('-').is_some_and(|(_, hash)| {
-        hash.len() == HASH_LEN && hash.chars().all(|c| HASH_ALPHABET.contains(c))
-    })
 }

@@ -164,12 +164,28 @@ impl Linked<'_> {
             let is_home_outside = !self.given.has_bootstrap(&home)
                 && self.exports.producers(&home).is_empty()
                 && (self.given.has(&home) || assumed.contains_key(&home));
+            // A running cluster shows that its needs are met somehow. Nothing shows that for a need
+            // that the change adds.
+            let is_new =
+                matches!(history, History::NewCluster) || self.additions.contains(need.resource);
+            let unmanaged = || self.unmanaged(need, outside[&family(need)], is_home_outside);
+            let decision = decision.and_then(|evidence| {
+                if !is_new || !evidence.is_weak {
+                    return Ok(evidence);
+                }
+                // A change does not prove its own platform.
+                let earlier = base
+                    .and_then(|base| base.linked.platform_provider(Need::new(need.resource, &[])));
+                if !evidence.is_guess && earlier.is_some_and(|it| !it.is_guess) {
+                    return Ok(evidence);
+                }
+                if self.is_error_for_any(&Gap::Unexplained, need) && unmanaged().is_none() {
+                    return Err(Gap::Unexplained);
+                }
+                Ok(evidence.guessed())
+            });
             let (gap, is_evident) = match (decision, &in_base) {
                 (Ok(evidence), _) => {
-                    // A running cluster shows that its needs are met somehow. Nothing shows that
-                    // for a need that the change adds.
-                    let is_new = matches!(history, History::NewCluster)
-                        || self.additions.contains(need.resource);
                     if let Some(guess) = evidence.guess().filter(|_| is_new) {
                         missing.insert(need.resource.clone(), Missing::guessed(guess));
                     }
@@ -179,12 +195,10 @@ impl Linked<'_> {
                 (Err(_), InBase::Missing(old)) if old.gap == Gap::Unmanaged => {
                     (Gap::Unmanaged, old.is_assumed)
                 }
-                (Err(Gap::Unexplained), InBase::Absent) => {
-                    match self.unmanaged(need, outside[&family(need)], is_home_outside) {
-                        Some(signs) => (Gap::Unmanaged, signs == Signs::Strong),
-                        None => (Gap::Unexplained, false),
-                    }
-                }
+                (Err(Gap::Unexplained), InBase::Absent) => match unmanaged() {
+                    Some(signs) => (Gap::Unmanaged, signs == Signs::Strong),
+                    None => (Gap::Unexplained, false),
+                },
                 (Err(gap), _) => (gap, false),
             };
             let mut decision = self.assess(need, gap, &in_base, history, is_home_outside);
@@ -209,8 +223,7 @@ impl Linked<'_> {
         is_home_outside: bool,
     ) -> Missing {
         let is_new = is_introduced(in_base, history);
-        let is_error = |import: &&Import| self.is_checked(import) && self.is_error(&gap, import);
-        let is_error = need.imports.iter().any(is_error);
+        let is_error = self.is_error_for_any(&gap, need);
         let doubt = match &gap {
             _ if !is_error => None,
             Gap::Unexplained => self
@@ -257,10 +270,12 @@ impl Linked<'_> {
         let close = || assumes.then(|| self.close_provider(need)).flatten();
         match (in_base, exact) {
             // A manifest that nothing applies does not restore what Flux deletes. Another
-            // unrendered provider may replace one that was only assumed.
+            // unrendered provider may replace one that was only assumed, but the platform does not.
             (InBase::Deleted(owner, doubt), exact) => {
-                return (exact.filter(|evidence| !evidence.is_unapplied()))
-                    .or_else(|| doubt.as_ref().and_then(|_| close()))
+                let replacement = || close().filter(|it| !it.is_weak);
+                return exact
+                    .filter(|evidence| !evidence.is_unapplied())
+                    .or_else(|| doubt.as_ref().and_then(|_| replacement()))
                     .ok_or_else(|| Gap::Removed(owner.clone(), doubt.clone()));
             }
             (_, Some(evidence)) => return Ok(evidence),
@@ -289,6 +304,11 @@ impl Linked<'_> {
             let permitted = self.creating_workload(need, Names::Any).filter(|_| assumes);
             permitted.map_or(Gap::Unexplained, Gap::Permitted)
         })
+    }
+
+    fn is_error_for_any(&self, gap: &Gap, need: Need<'_>) -> bool {
+        let mut checked = need.imports.iter().filter(|it| self.is_checked(it));
+        checked.any(|import| self.is_error(gap, import))
     }
 
     /// Whether a gap is an error for an import, if the absence is proven.

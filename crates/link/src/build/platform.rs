@@ -142,9 +142,13 @@ impl Linked<'_> {
             Tier::AddOn => eco_format!("the cluster has {name}, which can install it"),
             Tier::Own | Tier::Bundled => eco_format!("the cluster has {name}, which provides it"),
         };
+        // A README may describe a platform that the cluster has left.
+        let is_prose =
+            matches!(&location, EvidenceLocation::Line(file, ..) if file.ends_with(".md"));
         let evidence = ProviderEvidence {
             location,
-            is_guess: offer.tier == Tier::AddOn,
+            is_guess: offer.tier == Tier::AddOn || is_prose,
+            is_weak: true,
             ..AssumptionBasis::Bootstrap.because(reason, span)
         };
         Some((true, evidence))

@@ -148,15 +148,13 @@ impl Linked<'_> {
             matches!(candidate.state, State::Opaque(_)) && self.names(candidate).any(is_webhook)
         });
         named.or_else(|| {
-            let manifests = Topic::Siblings("MutatingWebhookConfiguration".into(), "".into());
-            let mut facts = self.facts([manifests, Topic::Installations]);
-            facts.find_map(|fact| {
+            self.facts([Topic::Installations]).find_map(|fact| {
                 let Provision::Unbuilt(owner, _) = fact.provides else {
                     return None;
                 };
                 let is_evidence = match content(fact) {
                     Provision::Chart(name) => is_webhook(name),
-                    Provision::Object { kind, .. } => kind == "MutatingWebhookConfiguration",
+                    Provision::KustomizationWebhook => true,
                     _ => false,
                 };
                 is_evidence.then(|| owner.index())

@@ -4,10 +4,9 @@ use rustc_hash::FxHashSet;
 use schedule::{Firing, Graph, Need, NeedId};
 use yaml::Span;
 
-use crate::ImportState;
 use crate::build::linked::Linked;
 use crate::query::suspended::{SuspendedWait, WaitRelation};
-use crate::types::{Deadlock, EdgeKind, Event, Reason, Timing, TimingQuery};
+use crate::types::{Deadlock, EdgeKind, Event, ImportState, Reason, Timing, TimingQuery};
 
 /// A reason why events never fire, other than their own component's suspension.
 pub struct Obstacle {

@@ -37,6 +37,8 @@ pub struct ProviderEvidence {
     pub(crate) producer: Option<usize>,
     /// Whether the provider is only likely, because it does not name the resource.
     pub(crate) is_guess: bool,
+    /// Whether it is too weak to excuse a need that a change adds, if that would be an error.
+    pub(crate) is_weak: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -57,6 +59,14 @@ impl ProviderEvidence {
     pub(crate) fn guessed(self) -> Self {
         ProviderEvidence {
             is_guess: true,
+            ..self
+        }
+    }
+
+    /// Marks the evidence as enough only for what already runs.
+    pub(crate) fn weak(self) -> Self {
+        ProviderEvidence {
+            is_weak: true,
             ..self
         }
     }
@@ -126,6 +136,7 @@ impl AssumptionBasis {
             is_stopped: false,
             producer: None,
             is_guess: false,
+            is_weak: false,
         }
     }
 

@@ -246,3 +246,90 @@ fn a_branch_on_an_unknown_variable_may_be_taken() {
     assert!(!with_condition(r#"eq "${WITH_LEDGER}" "yes""#));
     assert!(with_condition(r#"eq "no" "yes""#));
 }
+
+#[test]
+fn weak_evidence_excuses_only_what_already_runs() {
+    let reads = "postBuild: {substituteFrom: [{kind: Secret, name: site}]}";
+    let gke = "metadata: {annotations: {cloud.google.com/neg: a}, ";
+    let monitored = core("ConfigMap", "gmp-system/rules");
+    let changes = [
+        (kustomization("till", reads), "FL-S002"),
+        (monitored.clone(), "FL-G004"),
+        (monitored.replace("metadata: {", gke), "FL-G004"),
+    ];
+    for (manifests, rule) in changes {
+        let repo = cluster(&core("Namespace", "shop"));
+        repo.write("till/all.yaml", core("ConfigMap", "default/till"));
+        repo.write(".ci/site.yaml", core("Secret", "flux-system/site"));
+        repo.commit();
+        repo.write("shop/new.yaml", manifests);
+        assert_finds(&repo, &[], &[]);
+        assert_finds(&repo, BASE, &[&format!("error {rule}")]);
+    }
+}
+
+#[test]
+fn a_change_is_no_template() {
+    let repo = TempRepo::from_files(&[
+        ("clusters/main/shop.yaml", kustomization("shop", "")),
+        ("shop/all.yaml", core("ConfigMap", "default/settings")),
+    ]);
+    repo.commit();
+    repo.write("shop/new.yaml", core("ConfigMap", "default/DB_CONFIG"));
+    assert!(!run(&repo, &["check"]).contains("error["));
+    assert_eq!(verdict(&repo), "unsafe");
+}
+
+#[test]
+fn only_a_suspended_webhook_for_kustomizations_may_define_variables() {
+    for (resource, is_assumed) in [("kustomizations", true), ("pods", false)] {
+        let hooks =
+            format!("webhooks: [{{name: a.example.org, rules: [{{resources: [{resource}]}}]}}]");
+        let repo = cluster(&core("ConfigMap", "default/'shop-${zone}'"));
+        repo.write(
+            "cluster/hooks.yaml",
+            kustomization("hooks", "suspend: true"),
+        );
+        let kind = "MutatingWebhookConfiguration";
+        repo.write(
+            "hooks/all.yaml",
+            object("admissionregistration.k8s.io/v1", kind, "hook", &hooks),
+        );
+        let report = run(&repo, &["check"]);
+        assert_eq!(report.contains("error["), !is_assumed, "{report}");
+    }
+}
+
+#[test]
+fn a_suspended_custom_resource_explains_the_workload_named_after_it() {
+    let check = "healthChecks: [{apiVersion: apps/v1, kind: Deployment, name: probe-north, namespace: default}]";
+    for (name, expected) in [("north", &[][..]), ("east", &["error FL-G001"])] {
+        let repo =
+            cluster(&(reader("default/web", "secretRef", "a") + &core("Secret", "default/a")));
+        repo.write("cluster/shop.yaml", kustomization("shop", check));
+        repo.write(
+            "cluster/probes.yaml",
+            kustomization("probes", "suspend: true"),
+        );
+        repo.write(
+            "probes/all.yaml",
+            object("a.example.org/v1", "Probe", &format!("default/{name}"), ""),
+        );
+        assert_finds(&repo, &[], expected);
+    }
+}
+
+#[test]
+fn a_source_that_the_bootstrap_applies_may_provide_the_variables_of_the_root() {
+    let from = "  postBuild: {substituteFrom: [{kind: ConfigMap, name: site}]}\n  prune:";
+    let root = ROOT.replacen("  prune:", from, 1);
+    let repo = cluster(&core("Namespace", "shop"));
+    repo.write(
+        "cluster/flux-system/gotk-sync.yaml",
+        root.clone() + &remote("vendor"),
+    );
+    assert_finds(&repo, &[], &["warning FL-S002"]);
+    repo.write("cluster/flux-system/gotk-sync.yaml", root);
+    repo.write("cluster/vendor.yaml", remote("vendor"));
+    assert_finds(&repo, &[], &["error FL-S002"]);
+}

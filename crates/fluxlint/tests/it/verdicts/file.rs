@@ -14,7 +14,8 @@ fn current(repo: &TempRepo) -> Binding {
 fn mixed() -> TempRepo {
     let repo = fleet(&[
         ("good", "dependsOn: [{name: bad}]"),
-        ("bad", "dependsOn: [{name: absent}]"),
+        ("bad", "dependsOn: [{name: pasued}]"),
+        ("doubted", "dependsOn: [{name: absent}]"),
         (
             "assumed",
             "decryption: {provider: sops, secretRef: {name: age}}",
@@ -35,6 +36,7 @@ fn only_an_explicit_pass_or_warn_is_accepted() {
     assert!(accept("good").is_ok() && accept("assumed").is_ok());
     for (name, reason) in [
         ("bad", "Fail: FL-G001"),
+        ("doubted", "missing unless `flux-system/remote` creates it"),
         ("remote", "not rendered"),
         ("paused", "suspended"),
         ("absent", "no verdict"),

@@ -120,7 +120,17 @@ fn check_selector(
         && if object.identity().kind == "Service" {
             // A program or a person starts the pods of a namespace in which Git runs nothing.
             is_vacant(linked)
-                && sink.change().is_none_or(|change| is_vacant(change.base))
+                && sink.change().is_none_or(|change| {
+                    let identity = object.identity();
+                    let old = change.base.find_object(
+                        cluster,
+                        "",
+                        "Service",
+                        &identity.namespace,
+                        &identity.name,
+                    );
+                    old.is_some() && is_vacant(change.base)
+                })
                 && !has_misplaced_workload(linked, object, selector)
         } else {
             // Policies and monitors often anticipate pods that an operator in another namespace creates.

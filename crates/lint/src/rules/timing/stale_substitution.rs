@@ -100,9 +100,7 @@ fn object<'a>(linked: &Linked<'a>, producer: usize, position: usize) -> Option<&
 /// Whether a name ends in the content hash of a kustomize generator. A change then renames the
 /// object, which changes the reader's spec and so triggers it.
 fn has_hash_suffix(name: &str) -> bool {
-    name.rsplit_once('-').is_some_and(|(_, hash)| {
-        hash.len() == 10 && hash.chars().all(|c| "2456789bcdfghkmt".contains(c))
-    })
+    model::internal::without_hash(name).is_some()
 }
 
 fn is_live(linked: &Linked<'_>, at: usize) -> bool {

@@ -161,9 +161,8 @@ fn report_inactive(linked: &Linked<'_>, change: &Change<'_>, sink: &mut Sink<'_>
 
 /// Returns the namespace and name of the `secretGenerator` entry that a hashed name comes from.
 fn generator(identity: &Identity) -> Option<(&str, &str)> {
-    let (name, hash) = identity.name.rsplit_once('-')?;
-    let is_hash = hash.len() == 10 && hash.chars().all(|c| "2456789bcdfghkmt".contains(c));
-    (identity.kind == "Secret" && is_hash).then_some((&identity.namespace, name))
+    let name = model::internal::without_hash(&identity.name)?;
+    (identity.kind == "Secret").then_some((&identity.namespace, name))
 }
 
 fn message(change: &Change<'_>, ids: &[ObjectId], container: Option<ObjectId>) -> EcoString {
