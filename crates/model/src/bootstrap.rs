@@ -54,6 +54,9 @@ pub enum Provision {
     /// The cluster itself: a comparison takes it to be running.
     #[doc(hidden)]
     Running,
+    /// Everything that packages need: a cluster file imports it explicitly.
+    #[doc(hidden)]
+    Imports,
     /// What a file of a suspended or failing Kustomization defines.
     Unbuilt(crate::ComponentId, Box<Provision>),
     /// The root itself: the user has named this entrypoint. It precedes all other facts.

@@ -141,6 +141,12 @@ pub(crate) fn render(
     for entrypoint in &mut repository.worlds {
         entrypoint.entrypoint = file.clone();
         entrypoint.guessed = false;
+        entrypoint.bootstrap_facts.push(model::BootstrapFact {
+            provides: model::Provision::Imports,
+            origin: model::FactOrigin::RootFile,
+            file: file.clone(),
+            line: 1,
+        });
         // The first assumption is about the root of the generated tree.
         entrypoint.assumptions = entrypoint.assumptions.drain(..).skip(1).collect();
         if let (Some(root), Some(error)) = (entrypoint.components.first_mut(), error) {

@@ -66,15 +66,16 @@ fn the_root_directory_selects_all_entrypoints() {
 }
 
 #[test]
-fn an_unrendered_sibling_does_not_excuse_a_dependency() {
-    for (name, fails) in [("core-storage-pools", false), ("core-dns", true)] {
-        let directory = repository(&format!("dependsOn: [{{name: {name}}}]"));
-        let unrendered = kustomization("core-storage", "./${DIRECTORY}", "");
+fn an_unrendered_sibling_excuses_a_dependency_only_in_its_target_namespace() {
+    for (target, fails) in [("flux-system", false), ("storage", true)] {
+        let directory = repository("dependsOn: [{name: core-dns}]");
+        let fields = format!("targetNamespace: {target}");
+        let unrendered = kustomization("core-storage", "./${DIRECTORY}", &fields);
         std::fs::write(directory.path().join("cluster/storage.yaml"), unrendered).unwrap();
         assert_eq!(
             analyse(&open(&directory)).fails(Severity::Error),
             fails,
-            "{name}"
+            "{target}"
         );
     }
 }

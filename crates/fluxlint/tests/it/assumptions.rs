@@ -200,7 +200,11 @@ fn a_dependency_cycle_is_separate_from_a_rebuild_cycle() {
 #[test]
 fn a_suspended_component_does_not_prevent_convergence() {
     let repo = repository(&kustomization("shop", "suspend: true"));
-    assert_prints(&repo, &["check"], "converges, except for 1 component");
+    assert_prints(
+        &repo,
+        &["check"],
+        "converges, except for 1 suspended component",
+    );
 }
 
 #[test]

@@ -467,7 +467,7 @@ pub(crate) fn missing_bases(component: &Component) -> impl Iterator<Item = &str>
 
 /// Whether the templates of an unrendered ResourceSet have an object's kind and a name that may
 /// expand to its name.
-fn template_could_create(component: &Component, item: &ResourceRef) -> bool {
+pub(crate) fn template_could_create(component: &Component, item: &ResourceRef) -> bool {
     let (ResourceRef::Object { kind, name, .. }, Some(_), Some(spec)) =
         (item, component.resource_set(), component.field(&["spec"]))
     else {

@@ -4,9 +4,9 @@
 //! is wider than a likely provider: it lowers an error to a warning, and assumes nothing.
 
 use ecow::EcoString;
-use model::{BootstrapFact, Component, ComponentKind, Spec, State};
+use model::{BootstrapFact, Component, ComponentKind, Provision, Spec, State};
 
-use crate::build::close_provider::{has_word, missing_bases, shares_word};
+use crate::build::close_provider::{has_word, missing_bases, shares_word, template_could_create};
 use crate::build::linked::Linked;
 use crate::build::permitted::Names;
 use crate::types::{
@@ -67,10 +67,12 @@ impl Linked<'_> {
         // A list of such objects shows that the user declares them.
         let is_listed = externals.objects.iter().any(|entry| entry.kind == kind)
             || kind == "Secret" && !externals.secrets.is_empty();
+        let mut facts = self.world.bootstrap_facts.iter();
         let mut checked = need.imports.iter().filter(|it| self.is_checked(it));
         matches!(kind, "Secret" | "ConfigMap")
             && !self.config.strict
             && !is_listed
+            && !facts.any(|fact| fact.provides == Provision::Imports)
             && checked.all(|import| matches!(import.cause, Cause::Reference(_)))
             && !self.has_unread_generated_sibling(need)
     }
@@ -183,9 +185,13 @@ fn base_may_provide(component: &Component, need: Need<'_>) -> bool {
         || missing_bases(component).any(|url| shares_word(namespace, url))
 }
 
-/// Whether any branch of the templates of a ResourceSet has the kind of a resource, or a component
-/// that could create it.
+/// Whether any branch of the templates of a ResourceSet has a resource, or a component that could
+/// create it.
 fn templates_may_provide(component: &Component, need: Need<'_>) -> bool {
+    // The components of previews and tenants apply applications, not further Flux objects.
+    if need.item.is_flux() {
+        return template_could_create(component, need.item);
+    }
     let text = component.field(&["spec"]).map(yaml::emit_v2);
     let text = text.unwrap_or_default();
     let kinds = [need.item.kind(), "Kustomization", "HelmRelease"];
