@@ -4,7 +4,7 @@ kinds:
   - group: secrets.hashicorp.com
     kind: [VaultStaticSecret, VaultDynamicSecret, VaultPKISecret]
     creates:
-      - {kind: Secret, field: spec.destination.name}
+      - {kind: Secret, field: spec.destination.name, annotationsFrom: spec.destination.annotations}
     refers:
       - {kind: secrets.hashicorp.com/VaultAuth, field: spec.vaultAuthRef, effect: the Secret is not written}
       - {kind: secrets.hashicorp.com/SecretTransformation, field: spec.destination.transformation.transformationRefs, effect: the Secret is not written}

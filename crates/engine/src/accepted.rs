@@ -48,7 +48,7 @@ impl Analysis {
         self.results[index].left_out > 0
             || self.has_suppressed[index]
             || configs.is_rebuild_advisory
-            || lint::RULES.iter().any(|rule| is_lowered(rule))
+            || lint::RULES.iter().any(is_lowered)
     }
 
     /// Whether a finding is a reason to show components as blocked.

@@ -200,6 +200,25 @@ pub fn explain(rule: &str) -> Option<&'static str> {
     registration(rule).map(|entry| entry.page)
 }
 
+fn blocking(finding: &Finding) -> Blocking {
+    registration(finding.rule).map_or(Blocking::Ordinary, |entry| entry.blocking)
+}
+
+/// Whether the problem of a finding can keep a component from becoming ready.
+pub fn may_block(finding: &Finding) -> bool {
+    finding.evidence != Evidence::Advice && blocking(finding) != Blocking::Never
+}
+
+/// Whether a finding reports a cycle of the event graph.
+pub fn is_cycle(finding: &Finding) -> bool {
+    blocking(finding) == Blocking::Cycle
+}
+
+/// Whether the problem of a finding is certain only on an empty cluster.
+pub fn needs_empty_cluster(finding: &Finding) -> bool {
+    blocking(finding) == Blocking::EmptyCluster
+}
+
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
@@ -247,23 +266,4 @@ mod tests {
             );
         }
     }
-}
-
-fn blocking(finding: &Finding) -> Blocking {
-    registration(finding.rule).map_or(Blocking::Ordinary, |entry| entry.blocking)
-}
-
-/// Whether the problem of a finding can keep a component from becoming ready.
-pub fn may_block(finding: &Finding) -> bool {
-    finding.evidence != Evidence::Advice && blocking(finding) != Blocking::Never
-}
-
-/// Whether a finding reports a cycle of the event graph.
-pub fn is_cycle(finding: &Finding) -> bool {
-    blocking(finding) == Blocking::Cycle
-}
-
-/// Whether the problem of a finding is certain only on an empty cluster.
-pub fn needs_empty_cluster(finding: &Finding) -> bool {
-    blocking(finding) == Blocking::EmptyCluster
 }

@@ -238,7 +238,7 @@ pub fn unblock(
         .collect();
     if !quiet && unblocked.iter().any(Option::is_some) {
         output::eprint(
-            "note: errors that the baseline or the configuration accepts block nothing here",
+            "note: findings that the baseline or the configuration accepts block nothing here",
         );
     }
     unblocked

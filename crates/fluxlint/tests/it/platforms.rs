@@ -346,7 +346,7 @@ fn a_catalog_file_or_entry_without_effect_gets_a_notice() {
     ];
     let repo = cluster(&custom("db.example.org/v1", "Store"), &others);
     for name in skipped {
-        repo.write(&format!(".fluxlint/{name}"), "version: 1");
+        repo.write(format!(".fluxlint/{name}"), "version: 1");
     }
     repo.commit();
     #[cfg(unix)]

@@ -1,7 +1,7 @@
 //! Finds the mistakes that explain why a resource is missing.
 
 use ecow::{EcoString, eco_format};
-use model::{BootstrapFact, FactOrigin, Provision};
+use model::{BootstrapFact, Provision};
 
 use crate::build::component_index::{Topic, content};
 use crate::build::exact_provider::is_evidence;
@@ -11,9 +11,6 @@ use crate::types::{
     Cause, ClusterResourceRef, Import, Need, ResourceRef, Slip, core_object, is_custom, is_typo,
     nearest,
 };
-
-/// The kinds that create a Secret of their own name by default.
-const SECRET_GENERATORS: [&str; 3] = ["ExternalSecret", "OnePasswordItem", "SealedSecret"];
 
 impl<'a> Linked<'a> {
     /// Looks for an omitted manifest, or a rendered object that the reference nearly matches.
@@ -73,24 +70,17 @@ impl<'a> Linked<'a> {
 
     /// Returns a manifest of the resource that no kustomization lists.
     pub fn omitted_manifest(&self, resource: &ClusterResourceRef) -> Option<&'a BootstrapFact> {
-        let (item, (namespace, name)) = (&resource.item, resource.item.namespaced_name());
+        let (item, (_, name)) = (&resource.item, resource.item.namespaced_name());
         // The unknown bootstrap of a guessed entrypoint may apply Flux's namespace from elsewhere.
         let mut top = self.world.components.iter().filter(|c| c.parents == [0]);
         let is_bootstrapped = self.world.guessed
             && matches!(item, ResourceRef::Namespace(_))
             && top.any(|c| !c.key.kind.installs_chart() && c.key.namespace == name);
-        let generators =
-            SECRET_GENERATORS.map(|it| core_object(it, &namespace.into(), name.into()));
-        let generates = |fact: &BootstrapFact| {
-            item.kind() == "Secret"
-                && fact.origin == FactOrigin::Omitted
-                && (generators.iter()).any(|it| self.provides(&fact.provides, it))
-        };
         self.facts(Topic::of(item)).find(|fact| {
             !is_evidence(fact, item)
                 && (!is_bootstrapped || fact.file.starts_with(self.world.entrypoint.as_str()))
                 && matches!(fact.provides, Provision::Object { .. })
-                && (self.provides(&fact.provides, item) || generates(fact))
+                && self.provides(&fact.provides, item)
         })
     }
 

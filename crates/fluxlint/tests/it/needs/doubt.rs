@@ -333,3 +333,90 @@ fn a_source_that_the_bootstrap_applies_may_provide_the_variables_of_the_root() {
     repo.write("cluster/vendor.yaml", remote("vendor"));
     assert_finds(&repo, &[], &["error FL-S002"]);
 }
+
+#[test]
+fn a_script_that_applies_a_sealed_secret_provides_the_secret() {
+    for (name, expected) in [("site", &[][..]), ("registry", &["error FL-S002"])] {
+        let repo = substituting("site");
+        repo.write("up.sh", "kubectl apply -f keys/sealed.yaml\n");
+        let path = format!("flux-system/{name}");
+        repo.write(
+            "keys/sealed.yaml",
+            object("bitnami.com/v1alpha1", "SealedSecret", &path, ""),
+        );
+        assert_finds(&repo, &[], expected);
+    }
+}
+
+#[test]
+fn a_secret_from_vault_is_copied_as_its_annotations_say() {
+    let prefix = "reflector.v1.k8s.emberstack.com/reflection";
+    for (target, is_copied) in [("shop", true), ("kube-public", false)] {
+        let annotations = format!(
+            "{prefix}-allowed: 'true', {prefix}-auto-enabled: 'true', {prefix}-auto-namespaces: {target}"
+        );
+        let spec =
+            format!("spec: {{destination: {{name: login, annotations: {{{annotations}}}}}}}");
+        let secret = object(
+            "secrets.hashicorp.com/v1beta1",
+            "VaultStaticSecret",
+            "default/vault",
+            &spec,
+        );
+        let repo = cluster(
+            &(core("Namespace", "shop") + &secret + &reader("shop/web", "secretRef", "login")),
+        );
+        let is_missing = findings(&repo, &[])
+            .iter()
+            .any(|it| it["rule"] == "FL-R001");
+        assert_eq!(is_missing, !is_copied);
+    }
+}
+
+#[test]
+fn a_sops_secret_needs_no_decryption_by_flux() {
+    let sops = "sops: {mac: 'ENC[AES256_GCM,data:YQ==,iv:aXY=,tag:dGFn,type:str]'}";
+    for (kind, is_reported) in [("SopsSecret", false), ("Widget", true)] {
+        let repo = cluster(&object(
+            "isindir.github.com/v1alpha3",
+            kind,
+            "default/login",
+            sops,
+        ));
+        let rules = findings(&repo, &[]);
+        assert_eq!(
+            rules.iter().any(|it| it["rule"] == "FL-G012"),
+            is_reported,
+            "{rules:#?}"
+        );
+    }
+}
+
+#[test]
+fn a_manifest_may_add_fields_to_the_object_of_a_chart() {
+    let spec = "spec: {interval: 1m, chart: {spec: {chart: ./chart, \
+                sourceRef: {kind: GitRepository, name: flux-system, namespace: flux-system}}}}";
+    let release = object(
+        "helm.toolkit.fluxcd.io/v2",
+        "HelmRelease",
+        "default/proxy",
+        spec,
+    );
+    let settings = |data| {
+        object(
+            "v1",
+            "ConfigMap",
+            "default/proxy",
+            &format!("data: {{{data}}}"),
+        )
+    };
+    for (data, expected) in [("gzip: a", "warning FL-G003"), ("mode: b", "error FL-G003")] {
+        let repo = cluster(&(settings(data) + &release));
+        repo.write(
+            "chart/Chart.yaml",
+            "apiVersion: v2\nname: proxy\nversion: 1.0.0\n",
+        );
+        repo.write("chart/templates/all.yaml", settings("mode: a"));
+        assert_finds(&repo, &[], &[expected]);
+    }
+}

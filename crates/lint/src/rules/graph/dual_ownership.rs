@@ -216,10 +216,35 @@ impl<'a> Conflict<'a> {
         match (own.count(), &self.difference) {
             (0 | 1, _) => Severity::Info,
             _ if self.components(linked).all(refuses_adoption) => Severity::Error,
-            (_, Some(found)) if !found.metadata_only => Severity::Error,
+            (_, Some(found)) if !found.metadata_only && !self.is_addition() => Severity::Error,
             _ => Severity::Warning,
         }
     }
+
+    /// Whether a manifest only adds fields to a chart's object. The two controllers are different
+    /// field managers, so neither removes what the other sets.
+    fn is_addition(&self) -> bool {
+        let [a, b] = &self.owners[..] else {
+            return false;
+        };
+        let mut content = a.object.node.entries().iter().filter_map(|entry| {
+            let key = entry.key.as_str().filter(|key| *key != "metadata")?;
+            Some((&entry.value, b.object.node.get(key)?))
+        });
+        a.object.template.is_some() != b.object.template.is_some()
+            && content.all(|(a, b)| agree(a, b))
+    }
+}
+
+/// Whether two nodes have the same value in each field that both set.
+fn agree(a: &Node, b: &Node) -> bool {
+    if !a.is_map() || !b.is_map() {
+        return difference(a, b, EcoString::new()).is_none();
+    }
+    a.entries().iter().all(|entry| {
+        let other = entry.key.text().and_then(|key| b.get(key));
+        other.is_none_or(|other| agree(&entry.value, other))
+    })
 }
 
 /// Whether a release does not manage an object after creating it. This applies to hooks, and to

@@ -21,6 +21,9 @@ pub(crate) const RULE: Rule = Rule {
 /// The maximum number of further objects listed in notes.
 const MAX_LISTED: usize = 8;
 
+/// The kind that sops-secrets-operator decrypts in the cluster. Its CRD has the field `sops`.
+const DECRYPTED_BY_OPERATOR: (&str, &str) = ("isindir.github.com", "SopsSecret");
+
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for (at, component) in linked.world.components.iter().enumerate() {
         let encrypted: Vec<(&Identity, Span)> = component
@@ -29,6 +32,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .filter_map(|problem| match problem {
                 Problem::EncryptedWithoutDecryption { object, span } => Some((object, *span)),
                 _ => None,
+            })
+            .filter(|(object, _)| {
+                (object.group.as_str(), object.kind.as_str()) != DECRYPTED_BY_OPERATOR
             })
             .collect();
         if component.decrypts() {
