@@ -474,9 +474,9 @@ pub(crate) fn template_could_create(component: &Component, item: &ResourceRef) -
         return false;
     };
     let text = yaml::emit_v2(spec);
-    let mut patterns = text
-        .lines()
-        .filter_map(|line| line.trim_start().strip_prefix("name: "));
+    // A template is not valid YAML, and has mappings in block or flow style.
+    let fields = text.split(['\n', '{', '}', ',']);
+    let mut patterns = fields.filter_map(|field| field.trim().strip_prefix("name: "));
     text.contains(&format!("kind: {kind}"))
         && patterns.any(|pattern| {
             let pattern = pattern.trim_matches(['"', '\'']);
