@@ -227,6 +227,12 @@ impl<'a> Conflict<'a> {
         let [a, b] = &self.owners[..] else {
             return false;
         };
+        // A manifest with a `spec` is a second definition, and the two merge into neither.
+        let defines =
+            |it: &Owner<'_>| it.object.template.is_none() && it.object.node.get("spec").is_some();
+        if defines(a) || defines(b) {
+            return false;
+        }
         let mut content = a.object.node.entries().iter().filter_map(|entry| {
             let key = entry.key.as_str().filter(|key| *key != "metadata")?;
             Some((&entry.value, b.object.node.get(key)?))
