@@ -90,8 +90,6 @@ fn config(plan: &Plan) -> String {
             "namespaces": plan.namespaces,
             "crdGroups": plan.groups,
             "runtimeCRDs": runtime,
-            // Nobody creates ConfigMaps by hand in the simulation, except for this unused one.
-            "objects": [{"kind": "ConfigMap", "namespace": "default", "name": "outside-git"}],
         },
     });
     if !sources.is_empty() {

@@ -395,11 +395,11 @@ impl Reader<'_> {
     }
 
     /// Returns the fact that an object required by a pod exists. Only claims and the objects of
-    /// remote clusters may come from outside Git, and Secrets as long as `externals` is empty.
+    /// remote clusters may come from outside Git, and so may Secrets and ConfigMaps.
     fn pod_input(&mut self, cluster: &str, kind: &str, ns: &str, name: &str) -> FactId {
         let may_be_external = !cluster.is_empty()
             || kind == "PersistentVolumeClaim"
-            || (kind == "Secret" && self.config.externals.is_empty());
+            || matches!(kind, "Secret" | "ConfigMap");
         match may_be_external {
             true => self.referenced(cluster, kind, ns, name),
             false => self.exists(cluster, "", kind, ns, name),
