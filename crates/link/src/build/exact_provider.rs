@@ -74,7 +74,16 @@ impl<'a> Linked<'a> {
             .find(|it| {
                 self.is_known(need.cluster) && is_evidence(it, need.item) && !is_ambiguous(it)
             })
-            .map(from_fact)
+            .map(|fact| {
+                let evidence = from_fact(fact);
+                // An ExternalSecret is usually meant for Flux, so nothing shows that this one is applied.
+                let is_generator = matches!(&fact.provides, Provision::Object { kind, .. } if kind != need.item.kind());
+                if is_generator && evidence.is_unapplied() {
+                    evidence.guessed().weak()
+                } else {
+                    evidence
+                }
+            })
     }
 
     /// Looks for evidence that a resource with a rendered producer exists before Flux starts.

@@ -420,3 +420,23 @@ fn a_manifest_may_add_fields_to_the_object_of_a_chart() {
         assert_finds(&repo, &[], &[expected]);
     }
 }
+
+#[test]
+fn an_unapplied_generator_does_not_meet_a_new_need() {
+    let repo = substituting("site");
+    let reader = repo.read("cluster/till.yaml");
+    repo.write("cluster/till.yaml", kustomization("till", ""));
+    repo.write(
+        "keys/sealed.yaml",
+        object(
+            "bitnami.com/v1alpha1",
+            "SealedSecret",
+            "flux-system/site",
+            "",
+        ),
+    );
+    repo.commit();
+    repo.write("cluster/till.yaml", reader);
+    assert_finds(&repo, &[], &[]);
+    assert_finds(&repo, BASE, &["error FL-S002"]);
+}
