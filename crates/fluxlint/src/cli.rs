@@ -281,10 +281,16 @@ pub struct BaselineArgs {
 
     /// Record all current errors and warnings in the baseline, and exit with 0. If none is named,
     /// create fluxlint-baseline.json and name it in the configuration.
+    ///
+    /// With --config or --rev, the configuration is not edited. A shard requires a named file.
     #[arg(long, conflicts_with_all = ["update_baseline", "only"])]
     pub write_baseline: bool,
 
     /// Remove stale entries from the baseline, without adding new ones.
+    ///
+    /// An entry from 0.2.0 or earlier with one error of a build suppresses its further errors too,
+    /// with a notice, until this lists them. Files with `"version": 1` suppress a group up to its
+    /// recorded size, so they can miss a new member; --write-baseline upgrades them.
     #[arg(long)]
     pub update_baseline: bool,
 }
@@ -310,6 +316,10 @@ pub struct InitArgs {
     pub stdout: bool,
 
     /// Add to an existing configuration, and record its baseline again.
+    ///
+    /// Entries and comments are kept. A top-level key that is invalid, or that --config sets
+    /// differently, is commented out, and entrypoints that do not exist or that you did not pass are
+    /// removed, each with a warning.
     #[arg(long)]
     pub force: bool,
 

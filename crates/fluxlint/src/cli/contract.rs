@@ -17,6 +17,11 @@ pub struct ContractArgs {
 #[derive(Subcommand)]
 pub enum ContractCommand {
     /// Validate a contract and attach it to an image, with the credentials of `docker login`.
+    ///
+    /// The contract is an OCI referrer of type `application/vnd.fluxlint.contract.v1+yaml`, so the
+    /// image's digest does not change. The newest one applies. In a registry without the referrers
+    /// API, it is listed in the index with the tag `sha256-<digest>`. Other entries of that index are
+    /// kept, but updating it is not atomic: do not attach several artifacts at the same time.
     #[command(mut_arg("allow_program", |arg| arg.hide(true)))]
     Push {
         /// The image, with a tag or digest.

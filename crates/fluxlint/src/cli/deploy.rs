@@ -16,6 +16,10 @@ pub struct DeployArgs {
     pub cluster: String,
 
     /// Show the difference from the live cluster, including drift, and write nothing.
+    ///
+    /// Prints each object that would be `created`, `configured` or `deleted`, with the changed
+    /// fields. `drifted` means that the manifest is the same but the live object differs. The data
+    /// of Secrets is masked. Differences alone exit with 0.
     #[arg(long)]
     pub dry_run: bool,
 
@@ -25,6 +29,8 @@ pub struct DeployArgs {
     pub status: bool,
 
     /// Deploy only this instance and its dependencies, or show only its status. Can be repeated.
+    ///
+    /// Only their objects are pruned. The revision has the other instances as they last succeeded.
     #[arg(long, value_name = "NAMESPACE/NAME", conflicts_with_all = ["history", "rollback"])]
     pub instance: Vec<String>,
 

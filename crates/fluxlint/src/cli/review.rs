@@ -21,6 +21,9 @@ pub struct ReviewArgs {
 
     /// Compare with the merge base of this branch, tag or commit. Default: the target branch of the
     /// merge request in CI, or else the remote's default branch, `main` or `master`.
+    ///
+    /// The target is read from GITHUB_BASE_REF, CI_MERGE_REQUEST_TARGET_BRANCH_SHA or
+    /// CI_MERGE_REQUEST_DIFF_BASE_SHA.
     #[arg(long, value_name = "REF")]
     pub base: Option<String>,
 
