@@ -2,7 +2,7 @@
 # Copy this file to .github/workflows/fluxlint.yml, and replace OWNER/REPO@REF.
 name: fluxlint
 
-on: pull_request
+on: [pull_request, merge_group]
 
 permissions:
   contents: read

@@ -3,6 +3,8 @@ name: fluxlint
 
 on:
   pull_request:
+  # A merge queue waits for its required checks.
+  merge_group:
   # A pull request starts from the cache that this run saves.
   push:
     branches: [main]
@@ -26,6 +28,6 @@ jobs:
           persist-credentials: false
       - uses: OWNER/REPO@REF
         with:
-          command: ${{ github.event_name == 'pull_request' && 'review' || 'check' }}
+          command: ${{ (github.event.pull_request || github.event.merge_group) && 'review' || 'check' }}
           comment: true
           cache: true
