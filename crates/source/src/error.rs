@@ -130,6 +130,55 @@ impl Error {
         self.is_missing() || matches!(self, Error::RepositoryMissing(_))
     }
 
+    /// Whether the host gave no answer about the item, and may give one later. A cached copy is
+    /// then the best that is known.
+    #[doc(hidden)]
+    pub fn is_temporary(&self) -> bool {
+        match self {
+            Error::Unreachable { .. } | Error::TooSlow { .. } | Error::RateLimited { .. } => true,
+            Error::Status { status, .. } => matches!(status, 408 | 429 | 500..=599),
+            _ => false,
+        }
+    }
+
+    /// Returns the host and port that the error is about, if it is about one.
+    #[doc(hidden)]
+    pub fn host(&self) -> Option<&str> {
+        match self {
+            Error::Unreachable { host, .. }
+            | Error::PrivateNetwork { host }
+            | Error::Tls { host, .. }
+            | Error::RateLimited { host, .. } => Some(host),
+            Error::Unauthorized { at, .. }
+            | Error::Provider { at, .. }
+            | Error::RepositoryMissing(at)
+            | Error::TooSlow { at, .. }
+            | Error::Status { at, .. } => Some(host_of(at)).filter(|host| !host.is_empty()),
+            _ => None,
+        }
+    }
+
+    /// Describes the error without the path, so that it holds for all requests to the host.
+    #[doc(hidden)]
+    pub fn summary(&self) -> EcoString {
+        let Some(host) = self.host() else {
+            return eco_format!("{self}");
+        };
+        match self {
+            Error::Unauthorized {
+                sent: Some(whence), ..
+            } => eco_format!("{host} rejected the credentials from {whence}"),
+            Error::Unauthorized { .. } | Error::Provider { .. } => {
+                eco_format!("{host} requires authentication")
+            }
+            Error::RepositoryMissing(_) => eco_format!("{host} answers \"not found\""),
+            Error::TooSlow { why, .. } => eco_format!("{host} timed out: {why}"),
+            Error::Status { status, .. } => eco_format!("{host} returned HTTP status {status}"),
+            Error::RateLimited { .. } => eco_format!("{host} is rate limiting requests"),
+            _ => eco_format!("{self}"),
+        }
+    }
+
     /// Returns a machine-readable error class.
     pub fn class(&self) -> &'static str {
         match self {
@@ -221,6 +270,17 @@ impl fmt::Display for Error {
 }
 
 impl std::error::Error for Error {}
+
+/// Returns the host and port of a URL, of `user@host:path`, or of a bucket's `endpoint/name`.
+fn host_of(at: &str) -> &str {
+    let rest = at.split_once("://").map_or(at, |(_, rest)| rest);
+    let authority = rest.split('/').next().unwrap_or_default();
+    let authority = authority.rsplit('@').next().unwrap_or_default();
+    match authority.rsplit_once(':') {
+        Some((host, port)) if port.parse::<u16>().is_err() && !authority.ends_with(']') => host,
+        _ => authority,
+    }
+}
 
 /// A human-readable size.
 struct Bytes(u64);

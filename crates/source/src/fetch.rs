@@ -13,6 +13,7 @@ use crate::deferral::Deferral;
 use crate::helm::Index;
 use crate::http::{Client, NetworkLimits, Proxy, Traffic};
 use crate::listing::{Generation, Timestamped};
+use crate::notices::Notices;
 use crate::timings::{Phase, PhaseTimers, PhaseTimes};
 use crate::url::Url;
 use crate::{BusyGuard, Cancellation, Error, UrlRewrites, lock};
@@ -105,6 +106,7 @@ pub struct Fetcher {
     /// The SSH command that the local Git configuration uses.
     pub(crate) ssh: OnceLock<String>,
     pub(crate) deferral: Option<Arc<Deferral>>,
+    pub(crate) notices: Mutex<Notices>,
     in_use: OnceLock<InUse>,
     offline: bool,
     refresh: bool,
@@ -196,6 +198,7 @@ impl Fetcher {
             rate_limited: Mutex::default(),
             ssh: OnceLock::new(),
             deferral: None,
+            notices: Mutex::default(),
             in_use: OnceLock::new(),
             offline: options.offline,
             refresh: options.refresh && !options.offline,
@@ -298,16 +301,21 @@ impl Fetcher {
             return known;
         }
         if self.offline {
-            return Err(match &self.deferral {
-                Some(deferral) => deferral.request(&lookup.key, &lookup.what),
-                None => Error::Offline(lookup.what.clone()),
-            });
+            return Err(self.not_cached(&lookup.key, &lookup.what));
         }
         let result = self.phases.time(Phase::Fetch, || self.fetch(lookup, fetch));
         if let Some(deferral) = &self.deferral {
             deferral.record(&lookup.key, result.as_ref().err());
         }
         result
+    }
+
+    /// Returns the error for an item that an offline run lacks.
+    pub(crate) fn not_cached(&self, key: &str, what: &EcoString) -> Error {
+        match &self.deferral {
+            Some(deferral) => deferral.request(key, what),
+            None => Error::Offline(what.clone()),
+        }
     }
 
     fn fetch(
@@ -322,6 +330,8 @@ impl Fetcher {
         }
         let known = self.cached_record(&lookup.key);
         let known = known.or_else(|| self.cached_record(lookup.fallback_key.as_ref()?));
+        // A listing of this run is to prove that an item is missing, which no older one can.
+        let has_copy = known.is_some() && lookup.validity == Validity::UntilRefresh;
         self.event(Event::Fetching(&lookup.what));
         let answer = fetch(known.as_ref());
         self.event(Event::Fetched(&lookup.what));
@@ -329,6 +339,16 @@ impl Fetcher {
             && let Some(absence) = Absence::new(&lookup.key, error)
         {
             self.cache.put_absence(&absence)?;
+        }
+        if let (Err(error), Some(copy)) = (&answer, &known)
+            && has_copy
+            && error.is_temporary()
+        {
+            self.notice_outage(error);
+            self.cache.touch(&lookup.key);
+            self.counts.cached.fetch_add(1, Ordering::Relaxed);
+            // It keeps its time, so that it does not count as an answer of this run.
+            return Ok(copy.clone());
         }
         let record = match (answer?, known) {
             (FetchOutcome::New(fetched), _) => {

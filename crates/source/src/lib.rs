@@ -24,6 +24,7 @@ mod helm;
 pub mod http;
 mod listing;
 mod nearest;
+mod notices;
 mod oci;
 mod oci_auth;
 mod oci_image;

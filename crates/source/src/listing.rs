@@ -6,6 +6,7 @@
 use ecow::{EcoString, eco_format};
 
 use crate::Error;
+use crate::cache::{Absence, Entry, key};
 use crate::fetch::{Fetcher, Lookup, Validity};
 
 /// One of the versions of a listing.
@@ -83,5 +84,28 @@ impl Fetcher {
             newest = get(Generation::Newest)?.0;
         }
         Ok((find(&newest), newest))
+    }
+
+    /// Returns the error for an item that [`Fetcher::search`] did not find in a listing.
+    ///
+    /// Offline, the item may be younger than the cached listing. So `missing` is returned only if
+    /// an online run has looked for this very item.
+    pub(crate) fn not_listed(&self, listing: &str, missing: Error) -> Error {
+        let Error::ReferenceMissing { what, at, .. } = &missing else {
+            return missing;
+        };
+        let item = key("not-listed", &[at, what]);
+        if !self.is_offline() {
+            if let Some(absence) = Absence::new(&item, &missing) {
+                // Without the entry, an offline run is only less certain.
+                let _ = self.cache.put_absence(&absence);
+            }
+            return missing;
+        }
+        if matches!(self.cache.entry(&item), Some(Entry::Absent(_))) {
+            self.cache.touch(&item);
+            return missing;
+        }
+        self.not_cached(&newer(listing), &eco_format!("{what} of {at}"))
     }
 }

@@ -77,7 +77,7 @@ impl Fetcher {
             let repo = self.oci_repository(address)?;
             let list = |generation| self.list_tags(&repo, generation);
             let (found, tags) = self.search(&tags_key(&repo), list, |tags| choose(tags))?;
-            found.ok_or_else(|| no_tag(&repo, constraint, &tags))
+            found.ok_or_else(|| self.not_listed(&tags_key(&repo), no_tag(&repo, constraint, &tags)))
         };
         found().map_err(|error| self.with_provider_hint(address, error))
     }

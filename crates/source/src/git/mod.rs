@@ -161,7 +161,8 @@ impl Fetcher {
             |generation| self.refs(git, &names, generation),
             find,
         )?;
-        let (commit, equal) = found.ok_or_else(|| no_reference(git, &refs, reference))?;
+        let (commit, equal) =
+            found.ok_or_else(|| self.not_listed(&names, no_reference(git, &refs, reference)))?;
         Ok(self.newest_commit(git, equal).unwrap_or(commit))
     }
 

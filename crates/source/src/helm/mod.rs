@@ -97,7 +97,8 @@ impl Fetcher {
             let versions: Vec<EcoString> = versions.map(|v| v.version.as_str().into()).collect();
             choose(&versions)
         })?;
-        found.ok_or_else(|| no_version(&url, &index, chart, constraint))
+        let missing = || no_version(&url, &index, chart, constraint);
+        found.ok_or_else(|| self.not_listed(&index_key(&url), missing()))
     }
 
     fn fetch_index(
@@ -144,7 +145,8 @@ impl Fetcher {
             versions.find(|entry| entry.version == version).cloned()
         })?;
         let Some(entry) = entry else {
-            return Err(no_version(&url, &index, chart, version));
+            let missing = no_version(&url, &index, chart, version);
+            return Err(self.not_listed(&index_key(&url), missing));
         };
         let Some(archive) = &entry.url else {
             let why = eco_format!("the index has no URL for {chart} {version}");
@@ -163,9 +165,37 @@ impl Fetcher {
         );
         let (bytes, _) = self.content(&lookup, || {
             let repository = self.repository(address, url.clone());
-            self.fetch_archive(&repository, &at, digest.as_ref())
+            let fetched = self.fetch_archive(&repository, &at, digest.as_ref());
+            if matches!(fetched, Err(Error::RepositoryMissing(_))) {
+                self.require_current(address, &url, chart, &entry)?;
+            }
+            fetched
         })?;
         Ok(bytes)
+    }
+
+    /// Fails if the repository no longer lists the URL that a cached index has for an archive.
+    /// Flux reads the current index, so a 404 for that URL says nothing about it.
+    fn require_current(
+        &self,
+        address: &str,
+        url: &Url,
+        chart: &str,
+        entry: &IndexEntry,
+    ) -> Result<(), Error> {
+        let (_, fetched) = self.generation(address, url, Generation::Pinned)?;
+        if self.is_from_this_run(fetched) {
+            return Ok(());
+        }
+        let (newest, _) = self.generation(address, url, Generation::Newest)?;
+        let mut listed = newest.versions(chart).iter();
+        if listed.any(|it| it.version == entry.version && it.url == entry.url) {
+            return Ok(());
+        }
+        Err(Error::Cache(eco_format!(
+            "its index of {} is out of date; pass --refresh",
+            url.bare()
+        )))
     }
 
     fn fetch_archive(

@@ -182,3 +182,45 @@ fn request_failures_are_not_cached() {
         assert!(matches!(error, Error::Offline(_)), "{error}");
     }
 }
+
+#[test]
+fn an_old_listing_proves_nothing_offline() {
+    let directory = tempfile::tempdir().unwrap();
+    let server = incomplete_server();
+    let (charts, app) = (server.http("/charts"), server.oci("/app"));
+    let online = fetcher(directory.path());
+    online.index(&charts).unwrap();
+    online.tags(&app).unwrap();
+    await_next_millisecond();
+    let errors = |fetcher: Fetcher| {
+        [
+            fetcher.chart(&charts, "app", "2.0.0").unwrap_err(),
+            fetcher.oci_tag(&app, ">=2", &|_| None).unwrap_err(),
+        ]
+    };
+    for error in errors(offline(directory.path())) {
+        assert!(matches!(error, Error::Offline(_)), "{error}");
+    }
+    let confirmed = errors(fetcher(directory.path()));
+    assert!(confirmed.iter().all(Error::is_missing), "{confirmed:?}");
+    assert_eq!(errors(offline(directory.path())), confirmed);
+}
+
+#[test]
+fn an_archive_that_has_moved_is_not_missing() {
+    let directory = tempfile::tempdir().unwrap();
+    let requests = AtomicUsize::new(0);
+    let server = serve(move |request| match request.path() {
+        "/index.yaml" if requests.fetch_add(1, Ordering::SeqCst) == 0 => ok(INDEX),
+        "/index.yaml" => ok(INDEX.replace("app.tgz", "new/app.tgz")),
+        _ => status(404, ""),
+    });
+    let address = server.http("");
+    fetcher(directory.path()).index(&address).unwrap();
+    await_next_millisecond();
+    let error = fetcher(directory.path())
+        .chart(&address, "app", "1.0.0")
+        .unwrap_err();
+    assert!(error.to_string().contains("pass --refresh"), "{error}");
+    assert!(!error.is_answer());
+}

@@ -86,3 +86,29 @@ fn rejects_unsolicited_not_modified() {
     assert!(fetcher.index(&server.http("")).is_err());
     assert!(fetcher.file(&server.http("/x")).is_err());
 }
+
+#[test]
+fn only_a_temporary_failure_falls_back_to_the_cache() {
+    for (code, falls_back) in [(429, true), (503, true), (401, false), (404, false)] {
+        let directory = tempfile::tempdir().unwrap();
+        let requests = AtomicUsize::new(0);
+        let server = serve(move |_| match requests.fetch_add(1, Ordering::SeqCst) {
+            0 | 1 => ok(TEXT),
+            _ => status(code, ""),
+        });
+        let (address, file) = (server.http(""), server.http("/file.yaml"));
+        let warm = fetcher(directory.path());
+        warm.index(&address).unwrap();
+        warm.file(&file).unwrap();
+        await_next_millisecond();
+        let mut options = options(directory.path());
+        options.refresh = true;
+        let refreshed = Fetcher::new(options);
+        assert_eq!(refreshed.index(&address).is_ok(), falls_back, "{code}");
+        assert_eq!(refreshed.file(&file).is_ok(), falls_back, "{code}");
+        assert_eq!(refreshed.notices().len(), usize::from(falls_back), "{code}");
+        // The copy does not show that a newer version is missing.
+        let error = refreshed.chart(&address, "app", "2.0.0").unwrap_err();
+        assert!(!error.is_missing(), "{code}: {error}");
+    }
+}
