@@ -18,7 +18,9 @@ use crate::compose::effects::ReleaseLog;
 use crate::files::{FileLog, Reads};
 use crate::memo::lock;
 use crate::mirror::url::canonical_url;
-use crate::mirror::{BucketAddress, Checkout, Mirror, SourceRequest, lookup_failure};
+use crate::mirror::{
+    BucketAddress, Checkout, FailedRequest, Mirror, SourceRequest, failed_request,
+};
 use crate::source::definition::{FileFilter, IgnoreRules};
 use crate::submodules::{self, Incomplete};
 use crate::usage::UsageLog;
@@ -55,14 +57,19 @@ type OpenResult = Result<Arc<Documents>, OpenError>;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct OpenError {
     pub reason: EcoString,
-    /// Whether the server confirmed that the artifact does not exist.
+    /// Whether Flux rejects the files of the source.
     pub certain: bool,
+    /// The request, if the files could not be fetched.
+    pub unfetched: Option<Box<FailedRequest>>,
 }
 
 impl From<EcoString> for OpenError {
     fn from(reason: EcoString) -> Self {
-        let certain = false;
-        OpenError { reason, certain }
+        OpenError {
+            reason,
+            certain: false,
+            unfetched: None,
+        }
     }
 }
 
@@ -403,12 +410,12 @@ impl<'a> Workspace<'a> {
 
     /// Returns the error for content that no mirror has.
     fn open_error(&self, request: &SourceRequest<'_>, url: &str, reference: &str) -> OpenError {
-        match lookup_failure(&self.settings.mirrors, request) {
-            Some(failure) => OpenError {
-                certain: failure.is_certain(),
-                reason: failure.reason,
-            },
-            None => unavailable(url, reference).into(),
+        let unasked = || unavailable(url, reference);
+        let failed = failed_request(&self.settings.mirrors, request, unasked);
+        OpenError {
+            reason: failed.error.reason.clone(),
+            certain: false,
+            unfetched: Some(Box::new(failed)),
         }
     }
 
@@ -489,6 +496,7 @@ fn check_sparse_checkout(tree: &Tree, filter: &FileFilter) -> Result<(), OpenErr
         Some(dir) if tree.probe(".gitmodules").is_none() => Err(OpenError {
             reason: eco_format!("sparse checkout dir '{dir}' does not exist in repository"),
             certain: true,
+            unfetched: None,
         }),
         _ => Ok(()),
     }

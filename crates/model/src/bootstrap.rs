@@ -57,6 +57,9 @@ pub enum Provision {
     /// Everything that packages need: a cluster file imports it explicitly.
     #[doc(hidden)]
     Imports,
+    /// Whatever is in remote content that could not be fetched.
+    #[doc(hidden)]
+    Unfetched(Box<crate::internal::Unfetched>),
     /// What a file of a suspended or failing Kustomization defines.
     Unbuilt(crate::ComponentId, Box<Provision>),
     /// The root itself: the user has named this entrypoint. It precedes all other facts.

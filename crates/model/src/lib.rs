@@ -27,6 +27,7 @@ mod placeholder;
 mod problem;
 mod resource_set;
 mod spec;
+mod unfetched;
 mod values;
 mod variables;
 mod versions;
@@ -80,6 +81,9 @@ pub mod internal {
     pub use crate::lease::Lease;
     pub use crate::object::without_hash;
     pub use crate::placeholder::{has_placeholder, is_template_url, may_be_template};
+    pub use crate::unfetched::{
+        Difference, FetchCause, FetchError, Lacking, Meaning, Protocol, Unfetched, unfetched,
+    };
     pub use crate::values::{
         Lost, UNKNOWN_HASH, ValueChange, ValueFault, ValuePath, ValueProblem, display_chart,
         display_path, without_placeholders,

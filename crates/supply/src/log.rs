@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use ecow::EcoString;
+use flux::internal::FetchError;
 use flux::{
     BucketAddress, ChartContent, Checkout, Choose, IndexMirror, LookupFailure, Mirror, RequestKey,
     SourceAuth, SourceRequest,
@@ -184,14 +185,19 @@ impl Mirror for Recording {
     }
 
     fn absence(&self, request: &SourceRequest<'_>) -> Option<LookupFailure> {
-        let absence = self.inner.absence(request)?;
+        self.failure(request).map(LookupFailure::of_error)
+    }
+
+    fn failure(&self, request: &SourceRequest<'_>) -> Option<FetchError> {
+        let error = self.inner.failure(request)?;
+        let absence = LookupFailure::of_error(error.clone());
         let mut log = self.log.lock();
         let known = log.absent.entry(request.name());
         let known = known.or_insert_with(|| absence.clone());
         if known.grounds <= absence.grounds {
             known.clone_from(&absence);
         }
-        Some(absence)
+        Some(error)
     }
 
     fn expect(&self, request: &SourceRequest<'_>) -> bool {

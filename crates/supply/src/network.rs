@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
+use flux::internal::{FetchCause, FetchError};
 use flux::{
-    BucketAddress, Certainty, ChartContent, Choose, LookupFailure, Mirror, SecretData, SourceAuth,
+    BucketAddress, ChartContent, Choose, LookupFailure, Mirror, SecretData, SourceAuth,
     SourceRequest,
 };
 use source::auth::{SshKey, docker_login, pull_secret_login};
@@ -116,19 +117,18 @@ impl Mirror for Network {
     }
 
     fn absence(&self, request: &SourceRequest<'_>) -> Option<LookupFailure> {
+        self.failure(request).map(LookupFailure::of_error)
+    }
+
+    fn failure(&self, request: &SourceRequest<'_>) -> Option<FetchError> {
         // Repeating the request is cheap because the fetcher memoizes results.
         let result = self
             .fetcher()
             .and_then(|fetcher| fetch_request(fetcher, request));
         let error = result.err()?;
-        Some(LookupFailure {
-            reason: eco_format!("{error}"),
-            grounds: match error {
-                Error::Offline(_) | Error::Deferred(_) | Error::Cache(_) => Certainty::NotAsked,
-                error if error.is_missing() => Certainty::Missing,
-                error if error.is_answer() => Certainty::Nothing,
-                _ => Certainty::Failed,
-            },
+        Some(FetchError {
+            host: error.host().map(|host| (host.into(), error.summary())),
+            ..FetchError::new(cause(&error), eco_format!("{error}"))
         })
     }
 
@@ -154,6 +154,19 @@ impl Mirror for Network {
             },
         };
         fetcher.register_access(source.url, access);
+    }
+}
+
+fn cause(error: &Error) -> FetchCause {
+    match error {
+        Error::Offline(_) | Error::Deferred(_) | Error::Cache(_) => FetchCause::NotRequested,
+        Error::ReferenceMissing { .. } => FetchCause::MissingReference,
+        Error::RepositoryMissing(_) => FetchCause::NotFound,
+        Error::Unauthorized { .. } | Error::Provider { .. } => FetchCause::Denied,
+        Error::Tls { .. } => FetchCause::Untrusted,
+        Error::Unreachable { .. } => FetchCause::Unreachable,
+        error if error.is_temporary() => FetchCause::Overloaded,
+        _ => FetchCause::Other,
     }
 }
 

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use ecow::EcoString;
+use flux::internal::FetchError;
 use flux::{
     BucketAddress, ChartContent, Checkout, Choose, LookupFailure, Mirror, SourceAuth, SourceRequest,
 };
@@ -112,7 +113,15 @@ impl<M: Mirror> Mirror for Rewriting<M> {
     }
 
     fn absence(&self, request: &SourceRequest<'_>) -> Option<LookupFailure> {
-        self.request(request, |inner, request| inner.absence(request))
+        self.failure(request).map(LookupFailure::of_error)
+    }
+
+    fn failure(&self, request: &SourceRequest<'_>) -> Option<FetchError> {
+        self.request(request, |inner, sent| {
+            let mut error = inner.failure(sent)?;
+            error.is_rewritten |= sent != request;
+            Some(error)
+        })
     }
 
     fn expect(&self, request: &SourceRequest<'_>) -> bool {

@@ -125,14 +125,10 @@ fn remote(settings: &Settings, dependency: &Dependency) -> Result<Chart, LoadErr
     let (url, name) = (&dependency.repository, &dependency.name);
     let (content, _) =
         from_repository(settings, url, name, &dependency.version).map_err(|error| match error {
-            LoadError::Unavailable(reason) => {
-                LoadError::Unavailable(eco_format!("a chart dependency is not available: {reason}"))
-            }
-            LoadError::Failed(reason) => {
-                LoadError::Failed(eco_format!("a chart dependency is not available: {reason}"))
-            }
-            LoadError::Absent(reason) => {
-                LoadError::Absent(eco_format!("a chart dependency does not exist: {reason}"))
+            LoadError::Unfetched(mut failed) => {
+                let reason = &mut failed.error.reason;
+                *reason = eco_format!("a chart dependency is not available: {reason}");
+                LoadError::Unfetched(failed)
             }
             other => other,
         })?;

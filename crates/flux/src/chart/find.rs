@@ -8,9 +8,7 @@ use vfs::{Kind, Tree};
 
 use super::{ChartLocation, LoadError, Revision, UNKNOWN_HASH, dependencies, registry_reference};
 use crate::Settings;
-use crate::mirror::{
-    Certainty, ChartContent, ChartDirectory, SourceRequest, lookup_failure, select_tag,
-};
+use crate::mirror::{ChartContent, ChartDirectory, SourceRequest, failed_request, select_tag};
 use crate::version_range::{TagSelector, is_exact, select_chart_version, select_registry_version};
 
 /// A chart as its source provides it.
@@ -114,14 +112,11 @@ pub(super) fn from_repository(
 
 /// Returns the error for a chart that no mirror has.
 fn lookup_error(settings: &Settings, request: &SourceRequest<'_>) -> LoadError {
-    if let Some(failure) = lookup_failure(&settings.mirrors, request) {
-        let reason = failure.reason;
-        return match failure.grounds {
-            Certainty::Missing => LoadError::Absent(reason),
-            Certainty::Nothing | Certainty::Failed => LoadError::Failed(reason),
-            Certainty::NotAsked => LoadError::Unavailable(reason),
-        };
-    }
+    let failed = failed_request(&settings.mirrors, request, || not_offline(request));
+    LoadError::Unfetched(Box::new(failed))
+}
+
+fn not_offline(request: &SourceRequest<'_>) -> EcoString {
     let (chart, url) = match request {
         SourceRequest::Chart(url, chart, version) => {
             (eco_format!("{chart} {version}"), EcoString::from(*url))
@@ -135,11 +130,11 @@ fn lookup_error(settings: &Settings, request: &SourceRequest<'_>) -> LoadError {
         | SourceRequest::File(url) => (EcoString::new(), EcoString::from(*url)),
         SourceRequest::Bucket(bucket) => (EcoString::new(), bucket.address()),
     };
-    LoadError::Unavailable(eco_format!(
+    eco_format!(
         "chart {} of {url} is not available offline: add a directory that contains it to \
          `sources.mirrors`",
         chart.trim()
-    ))
+    )
 }
 
 fn read(content: &ChartContent) -> Result<LocatedChart, LoadError> {
@@ -176,7 +171,7 @@ fn artifact(
             let is_chart = revision.layer.is_some() && revision.other_layer().is_none();
             let selector = TagSelector::new(range, revision.filter.as_deref(), is_chart)
                 .map_err(LoadError::Rejected)?;
-            select_tag(&settings.mirrors, url, &selector).map_err(LoadError::Failed)?
+            select_tag(&settings.mirrors, url, &selector).map_err(LoadError::Filtered)?
         }
         None => Some(revision.tag.clone().unwrap_or_else(|| "latest".into())),
     };

@@ -103,12 +103,12 @@ fn parse_crds(bytes: &[u8], span: Span) -> Result<Arc<[Node]>, yaml::Error> {
 /// An error loading a chart.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum LoadError {
-    /// The chart is not available locally and was not requested from its source.
+    /// The chart is unknown for another reason than a failed request.
     Unavailable(EcoString),
-    /// The request to its source failed.
-    Failed(EcoString),
-    /// The source confirmed that the chart does not exist.
-    Absent(EcoString),
+    /// No mirror has the chart.
+    Unfetched(Box<crate::mirror::FailedRequest>),
+    /// The source has tags in the range, but the filter excludes them all.
+    Filtered(EcoString),
     /// Flux also rejects the chart, with this message.
     Rejected(EcoString),
 }

@@ -70,8 +70,6 @@ pub(crate) struct Release {
 pub(crate) enum RenderError {
     /// Flux also fails, with this message.
     Rejected(EcoString, Span),
-    /// The chart referenced at the span does not exist.
-    Absent(EcoString, Span),
     /// The chart referenced at the span could not be fetched.
     Failed(EcoString, Span),
     /// The result cannot be determined from the repository.
@@ -121,18 +119,16 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
 
 /// Converts an error to a release without objects.
 pub(crate) fn from_error(error: RenderError) -> Release {
-    let failed = |message, span: Span, fault| {
-        let problem = Problem::Build {
-            message,
-            span: Some(span).filter(|span| !span.is_none()),
-            fault,
-            lost: Vec::new(),
-        };
-        (Outcome::Failed, vec![problem])
-    };
     let (outcome, problems) = match error {
-        RenderError::Rejected(message, span) => failed(message, span, Fault::Other),
-        RenderError::Absent(message, span) => failed(message, span, Fault::Absent),
+        RenderError::Rejected(message, span) => {
+            let problem = Problem::Build {
+                message,
+                span: Some(span).filter(|span| !span.is_none()),
+                fault: Fault::Other,
+                lost: Vec::new(),
+            };
+            (Outcome::Failed, vec![problem])
+        }
         RenderError::Failed(reason, span) => {
             let problem = Problem::ChartUnavailable {
                 reason: reason.clone(),

@@ -20,7 +20,7 @@ use crate::entrypoint::RootSource;
 use crate::extract::Definitions;
 use crate::in_cluster::InCluster;
 use crate::mirror::url::canonical_url;
-use crate::mirror::{Checkout, SourceRequest, prefetch, select_tag};
+use crate::mirror::{Checkout, FailedRequest, SourceRequest, prefetch, select_tag};
 use crate::source::auth::register_auth;
 use crate::source::definition::{FileFilter, SourceDefinition, SourceOptions};
 use crate::source::unresolved_part;
@@ -82,6 +82,8 @@ pub(crate) struct SourceTable<'a> {
     /// Composite artifacts from earlier rounds, cached so that equal inputs yield the same
     /// tree.
     pub composites: &'a mut Vec<CompositeArtifact>,
+    /// The failed requests of the sources whose content was resolved.
+    pub unfetched: FxHashMap<InCluster<SourceKey>, FailedRequest>,
     cache: FxHashMap<InCluster<SourceKey>, Content>,
 }
 
@@ -99,6 +101,7 @@ impl<'a> SourceTable<'a> {
             definitions: FxHashMap::default(),
             outputs: FxHashMap::default(),
             composites,
+            unfetched: FxHashMap::default(),
             cache: FxHashMap::default(),
         }
     }
@@ -245,7 +248,7 @@ impl<'a> SourceTable<'a> {
                 let output = output.clone();
                 return self.generated(cluster, &output, depth);
             }
-            (Some(definition), None) => self.external(definition),
+            (Some(definition), None) => self.external(id, definition),
             (None, None) => return Content::Missing,
         };
         match definition {
@@ -374,7 +377,7 @@ impl<'a> SourceTable<'a> {
     }
 
     /// Resolves a source that does not point to this repository.
-    fn external(&self, definition: &SourceDefinition) -> Content {
+    fn external(&mut self, id: &InCluster<SourceKey>, definition: &SourceDefinition) -> Content {
         let kind = definition.key.kind.as_str();
         let Some(url) = &definition.url else {
             return Content::Unavailable(match kind {
@@ -404,6 +407,10 @@ impl<'a> SourceTable<'a> {
             Err(failure) => return failure,
         };
         let origin = origin(definition, url, &reference);
+        let opened = self.workspace.documents(origin.clone(), &definition.filter);
+        if let Some(failed) = opened.err().and_then(|error| error.unfetched) {
+            self.unfetched.insert(id.clone(), *failed);
+        }
         match self.tree(origin, &definition.filter) {
             Content::Unavailable(_) if self.defaults_to_other_branch(definition, url) => {
                 Content::Unavailable(

@@ -14,7 +14,7 @@ use crate::spec::{HELM_GROUP, items};
 
 pub(crate) const KUSTOMIZE: &str = "kustomize-controller";
 pub(crate) const HELM: &str = "helm-controller";
-const SOURCE: &str = "source-controller";
+pub(crate) const SOURCE: &str = "source-controller";
 const CONTROLLERS: [&str; 3] = [KUSTOMIZE, HELM, SOURCE];
 
 /// A controller process that a manifest defines.

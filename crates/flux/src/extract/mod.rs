@@ -43,6 +43,8 @@ pub(crate) struct Definitions {
     pub has_digests: bool,
     /// The inputs of a release whose chart is available.
     pub release: Option<Arc<crate::compose::effects::Inputs>>,
+    /// The failed request of a release whose chart is not.
+    pub unfetched: Option<Box<crate::mirror::FailedRequest>>,
     /// Flux controllers.
     pub controllers: Vec<crate::controllers::Process>,
     /// Unsupported features.

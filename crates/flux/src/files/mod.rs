@@ -62,6 +62,8 @@ pub struct ComponentFiles {
     pub source: Option<Address>,
     /// What that source is made of.
     pub ingredients: Ingredients,
+    /// The normalised addresses of its remote content, whether or not that was available.
+    pub remotes: Vec<EcoString>,
     /// The effective Flux object.
     pub(crate) node: Arc<Node>,
     pub(crate) reads: Option<Reads>,

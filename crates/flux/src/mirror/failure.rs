@@ -1,11 +1,14 @@
 //! Failed lookups and their certainty.
 
+use std::sync::Arc;
+
 use ecow::EcoString;
+use model::internal::{FetchCause, FetchError, Protocol};
 use rustc_hash::FxHashMap;
 use serde_json::Value;
 
 use crate::mirror::url::{index_key, storable_url};
-use crate::mirror::{IndexMirror, SourceRequest};
+use crate::mirror::{IndexMirror, Mirror, SourceRequest, malformed};
 
 /// A failed lookup in a mirror.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,6 +41,75 @@ impl LookupFailure {
     /// Whether the server responded that it does not have the content.
     pub fn is_answer(&self) -> bool {
         self.grounds >= Certainty::Nothing
+    }
+
+    /// Keeps the part of an error that a mirror index records.
+    #[doc(hidden)]
+    pub fn of_error(error: FetchError) -> Self {
+        LookupFailure {
+            grounds: certainty(&error),
+            reason: error.reason,
+        }
+    }
+
+    pub(crate) fn into_error(self) -> FetchError {
+        let cause = match self.grounds {
+            Certainty::NotAsked => FetchCause::NotRequested,
+            Certainty::Failed => FetchCause::Other,
+            Certainty::Nothing => FetchCause::NotFound,
+            Certainty::Missing => FetchCause::MissingReference,
+        };
+        FetchError::new(cause, self.reason)
+    }
+}
+
+fn certainty(error: &FetchError) -> Certainty {
+    match error.cause {
+        FetchCause::NotRequested => Certainty::NotAsked,
+        FetchCause::MissingReference => Certainty::Missing,
+        FetchCause::NotFound if !error.is_rewritten => Certainty::Nothing,
+        _ => Certainty::Failed,
+    }
+}
+
+/// A request that no mirror could satisfy.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct FailedRequest {
+    /// The URL or bucket address, without credentials.
+    pub url: EcoString,
+    /// Whether the URL as written has credentials.
+    pub has_login: bool,
+    pub protocol: Protocol,
+    /// The reason why Flux rejects the address, if it does.
+    pub fault: Option<EcoString>,
+    pub error: FetchError,
+}
+
+/// Returns the most certain failure of any mirror. Ties go to the last mirror, which is the
+/// network. `unasked` gives the reason if no mirror has one.
+pub(crate) fn failed_request(
+    mirrors: &[Arc<dyn Mirror>],
+    request: &SourceRequest<'_>,
+    unasked: impl FnOnce() -> EcoString,
+) -> FailedRequest {
+    let errors = mirrors.iter().filter_map(|mirror| mirror.failure(request));
+    let error = errors.max_by_key(certainty);
+    let address = request.address();
+    let url = storable_url(&address);
+    let protocol = match request {
+        SourceRequest::Chart(..) => Protocol::Helm,
+        SourceRequest::Oci(..) | SourceRequest::Layer(..) => Protocol::Oci,
+        SourceRequest::Bucket(_) => Protocol::Bucket,
+        SourceRequest::File(_) => Protocol::File,
+        _ if url.starts_with("http://") || url.starts_with("https://") => Protocol::Git,
+        SourceRequest::Git(..) | SourceRequest::Checkout(..) => Protocol::Ssh,
+    };
+    FailedRequest {
+        has_login: url != address,
+        fault: malformed::fault(&url, protocol),
+        error: error.unwrap_or_else(|| FetchError::new(FetchCause::NotRequested, unasked())),
+        url,
+        protocol,
     }
 }
 

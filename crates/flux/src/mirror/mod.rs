@@ -6,18 +6,20 @@ pub(crate) mod auth;
 mod charts;
 mod failure;
 mod index;
+mod malformed;
 pub(crate) mod url;
 
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
+use model::internal::FetchError;
 use vfs::Tree;
 
 pub use address::AddressMirror;
 pub use charts::ChartContent;
 pub(crate) use charts::ChartDirectory;
-pub(crate) use failure::LookupFailures;
 pub use failure::{Certainty, LookupFailure, RequestKey, absent_entry};
+pub(crate) use failure::{FailedRequest, LookupFailures, failed_request};
 pub use index::IndexMirror;
 
 use crate::mirror::auth::SourceAuth;
@@ -119,6 +121,11 @@ pub trait Mirror: Send + Sync {
     fn absence(&self, _request: &SourceRequest<'_>) -> Option<LookupFailure> {
         None
     }
+    /// Like [`Mirror::absence`], with the cause.
+    #[doc(hidden)]
+    fn failure(&self, request: &SourceRequest<'_>) -> Option<FetchError> {
+        self.absence(request).map(LookupFailure::into_error)
+    }
     /// Announces a lookup so that the mirror can prefetch it. Returns whether the mirror has
     /// the content or will try to fetch it.
     fn expect(&self, request: &SourceRequest<'_>) -> bool {
@@ -181,16 +188,6 @@ impl SourceRequest<'_> {
 pub(crate) fn prefetch(mirrors: &[Arc<dyn Mirror>], request: &SourceRequest<'_>) {
     let mut mirrors = mirrors.iter();
     let _ = mirrors.any(|mirror| mirror.expect(request));
-}
-
-/// Returns the most certain failure of any mirror. Ties go to the last mirror, which is the
-/// network.
-pub(crate) fn lookup_failure(
-    mirrors: &[Arc<dyn Mirror>],
-    request: &SourceRequest<'_>,
-) -> Option<LookupFailure> {
-    let failures = mirrors.iter().filter_map(|mirror| mirror.absence(request));
-    failures.max_by_key(|failure| failure.grounds)
 }
 
 /// Selects a tag in the first mirror that has a match. Fails if the range has tags, but the

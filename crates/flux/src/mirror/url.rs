@@ -39,6 +39,21 @@ pub(crate) fn canonical_url(url: &str) -> EcoString {
     }
 }
 
+/// Splits a result of [`canonical_url`] into the host with its port, and the path.
+pub(crate) fn split_host(address: &str) -> (&str, &str) {
+    let rest = address.strip_prefix("oci://").unwrap_or(address);
+    rest.split_once('/').unwrap_or((rest, ""))
+}
+
+/// Returns the host of a result of [`canonical_url`], without its port.
+pub(crate) fn host_name(address: &str) -> &str {
+    let (host, _) = split_host(address);
+    match host.rsplit_once(':') {
+        Some((name, _)) if !host.ends_with(']') => name,
+        _ => host,
+    }
+}
+
 /// Returns a URL without credentials, for storing in a file. Applying it twice changes nothing.
 ///
 /// A query that may contain a token is replaced with its digest, because it may also select the

@@ -14,7 +14,9 @@ use crate::apis;
 use crate::build::{self, Env, Outcome, Request};
 use crate::extract::{Definitions, extract};
 use crate::files::Reads;
-use crate::mirror::{Checkout, LookupFailure, Mirror, SourceRequest, lookup_failure};
+use crate::mirror::{
+    Checkout, FailedRequest, LookupFailure, Mirror, SourceRequest, failed_request,
+};
 use crate::usage::Usage;
 use crate::values::ValuesSource;
 use crate::walk::helm_release;
@@ -232,9 +234,8 @@ struct BuildEnv<'a> {
 
 impl Env for BuildEnv<'_> {
     fn absence(&self, address: &str) -> Option<LookupFailure> {
-        with_request(address, |request| {
-            lookup_failure(&self.settings.mirrors, request)
-        })
+        let error = failed_remote(self.settings, address).error;
+        (!error.reason.is_empty()).then(|| LookupFailure::of_error(error))
     }
 
     fn variables(&self, reference: &Reference) -> Option<crate::ProvidedVariables> {
@@ -297,15 +298,19 @@ impl Env for BuildEnv<'_> {
     }
 }
 
-/// Calls `f` with the mirror request for a remote URL in a kustomization file.
-fn with_request<T>(address: &str, f: impl FnOnce(&SourceRequest<'_>) -> T) -> T {
-    match GitUrl::parse(address) {
-        Some(url) => f(&SourceRequest::Checkout(
-            &url.clone_url(),
-            &url.reference,
-            Checkout::Clone,
-        )),
-        None => f(&SourceRequest::File(address)),
+/// Returns the failure for a remote URL in a kustomization file. Its reason is empty if no mirror
+/// has one.
+pub(super) fn failed_remote(settings: &Settings, address: &str) -> FailedRequest {
+    let mirrors = &settings.mirrors;
+    let Some(url) = GitUrl::parse(address) else {
+        return failed_request(mirrors, &SourceRequest::File(address), EcoString::new);
+    };
+    let clone_url = url.clone_url();
+    let request = SourceRequest::Checkout(&clone_url, &url.reference, Checkout::Clone);
+    FailedRequest {
+        // kustomize leaves the URL to `git`, which accepts more than source-controller.
+        fault: None,
+        ..failed_request(mirrors, &request, EcoString::new)
     }
 }
 

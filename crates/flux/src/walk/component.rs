@@ -344,6 +344,20 @@ impl Slot {
         self.definitions = Arc::new(built.definitions);
     }
 
+    /// Whether the last build lacked its chart, a remote base or a remote file.
+    pub fn lacks_remote_content(&self) -> bool {
+        let is_lacking = |it: &Problem| {
+            matches!(
+                it,
+                Problem::RemoteBase {
+                    available: false,
+                    ..
+                }
+            )
+        };
+        self.definitions.unfetched.is_some() || self.problems.iter().any(is_lacking)
+    }
+
     /// Returns the artifact of the last build.
     pub fn documents(&self) -> Option<&Arc<Documents>> {
         match &self.plan.as_ref()?.inputs {

@@ -19,7 +19,7 @@ use crate::in_cluster::InCluster;
 use crate::values::ValuesSource;
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::{ROOT, Walk, reachable, sources};
-use crate::walk::source_facts;
+use crate::walk::{source_facts, unfetched};
 
 impl Walk<'_> {
     /// Returns the rendered entrypoint. The root component is first, and the others are sorted
@@ -88,11 +88,13 @@ impl Walk<'_> {
         let files = slots.clone().map(|(id, slot)| {
             let declared = slot.spec.source().map(SourceKey::from);
             let key = declared.or_else(|| (id.index() == ROOT).then(|| sources.root.key.clone()));
+            let ingredients = key
+                .as_ref()
+                .map(|key| sources.ingredients(&slot.flux_cluster, key))
+                .unwrap_or_default();
             ComponentFiles {
-                ingredients: key
-                    .as_ref()
-                    .map(|key| sources.ingredients(&slot.flux_cluster, key))
-                    .unwrap_or_default(),
+                remotes: unfetched::remotes(slot, &ingredients.sources, &sources),
+                ingredients,
                 source: key.and_then(|key| sources.address(&slot.flux_cluster, &key)),
                 node: slot.node.clone(),
                 reads: slot.reads.clone(),
@@ -101,14 +103,21 @@ impl Walk<'_> {
         let files = files.collect();
         let path = self.entrypoint.path.clone();
         self.workspace.file_log().0.insert(path, files);
+        let lacking = unfetched::collect(slots.clone(), &components, &mut sources);
+        let go_modules = source_facts::go_modules(&components, &mut sources);
+        let mut artifacts = all_sources(&sources, &self.charts());
+        for each in &lacking {
+            unfetched::settle(each, &mut components, &mut artifacts);
+        }
         let mut bootstrap_facts = self.unbuilt_facts(slots.clone(), &components);
         bootstrap_facts.extend(self.prerequisites(&components));
+        bootstrap_facts.extend(lacking.into_iter().map(unfetched::fact));
         RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
             bootstrap_facts,
             ignored_inputs: super::limits::too_deep(slots.clone()),
             json_patches,
-            go_modules: source_facts::go_modules(&components, &mut sources),
+            go_modules,
             contracts: slots
                 .clone()
                 .flat_map(|(id, slot)| {
@@ -123,7 +132,7 @@ impl Walk<'_> {
                 .collect(),
             guessed: self.is_guessed(),
             given: self.preexisting(&components),
-            sources: all_sources(&sources, &self.charts()),
+            sources: artifacts,
             assumptions: self.assumptions(),
             flux_version: flux_version::display_version(&self.assumed_flux()),
             strict_substitution: flux_version::is_strict(&self.assumed_flux()),

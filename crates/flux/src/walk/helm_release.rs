@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use ecow::EcoString;
+use model::internal::FetchCause;
 use model::{ComponentKey, HelmReleaseSpec, Problem};
 use yaml::{Node, SourceMap};
 
@@ -11,7 +12,7 @@ use crate::build::Outcome;
 use crate::cache::{ReleaseRequest, Rendered};
 use crate::chart::{ChartLocation, ChartRequest, LazyChart, LoadError};
 use crate::compose::effects::Inputs;
-use crate::compose::{self, Release, RenderError, Request, chart_span, version_span};
+use crate::compose::{self, Release, RenderError, Request, chart_span};
 use crate::engine::{ComposedRelease, Engine};
 use crate::extract::{Definitions, extract};
 use crate::usage::Usage;
@@ -65,6 +66,10 @@ pub(crate) fn build(
     });
     let rendered = (chart.clone())
         .and_then(|(chart, _)| render(workspace, key, (object, spec), inputs, &chart));
+    let unfetched = match &rendered {
+        Err(LoadError::Unfetched(failed)) => Some(failed.clone()),
+        _ => None,
+    };
     let Rendered {
         mut release,
         mut usage,
@@ -72,8 +77,14 @@ pub(crate) fn build(
     } = rendered.unwrap_or_else(|error| Rendered {
         release: compose::from_error(match error {
             LoadError::Unavailable(reason) => RenderError::Unknown(reason),
-            LoadError::Failed(reason) => RenderError::Failed(reason, chart_span(object)),
-            LoadError::Absent(reason) => RenderError::Absent(reason, version_span(object)),
+            LoadError::Unfetched(failed) if failed.error.cause == FetchCause::NotRequested => {
+                RenderError::Unknown(failed.error.reason)
+            }
+            // The end of the walk decides whether Flux fails too.
+            LoadError::Unfetched(failed) => {
+                RenderError::Failed(failed.error.reason, chart_span(object))
+            }
+            LoadError::Filtered(reason) => RenderError::Failed(reason, chart_span(object)),
             LoadError::Rejected(message) => RenderError::Rejected(message, chart_span(object)),
         }),
         usage: Usage::default(),
@@ -125,6 +136,7 @@ pub(crate) fn build(
             hook_events: release.hook_events,
             has_digests,
             release: own.map(Arc::new),
+            unfetched,
             ..extract(&release.objects)
         },
         state: state(release.outcome, release.objects),

@@ -6,6 +6,7 @@ mod capabilities;
 mod component;
 mod contracts;
 mod controller_flags;
+mod difference;
 mod discover;
 mod finish;
 mod fixpoint;
@@ -13,6 +14,7 @@ mod guesses;
 mod helm_release;
 mod job_order;
 mod limits;
+mod new_address;
 mod plan;
 mod possible_versions;
 mod prerequisites;
@@ -23,6 +25,7 @@ mod source_facts;
 mod stand_ins;
 mod unbuilt;
 mod undefined_source;
+mod unfetched;
 mod versions;
 mod waiting;
 
@@ -33,6 +36,8 @@ use model::{RenderedEntrypoint, Repository};
 use rayon::prelude::*;
 use vfs::Tree;
 use yaml::SourceMap;
+
+pub use new_address::with_new_addresses;
 
 use crate::build_inputs::BuildInputs;
 use crate::cache::Unstored;

@@ -76,6 +76,7 @@ impl StandIns {
             slot.flux_cluster.clone(),
             slot.key.clone(),
         );
+        let mut unfetched = slot.definitions.unfetched.clone();
         let state = match (self.0.get(&id), &slot.state) {
             _ if slot.skip_reason().is_some() => return,
             (Some(StandIn::Unavailable(others)), State::Opaque(reason)) => {
@@ -84,17 +85,24 @@ impl StandIns {
             (Some(StandIn::Unavailable(others)), State::Partial(own, reason)) => {
                 State::Partial(completed(&own.objects, others), reason.clone())
             }
-            (Some(StandIn::Failed(earlier)), State::Failed(own)) => {
+            // A build that lacks remote content fails only at the end of the walk.
+            (Some(StandIn::Failed(earlier)), state)
+                if matches!(state, State::Failed(_)) || slot.lacks_remote_content() =>
+            {
+                let own = match state {
+                    State::Failed(own) | State::Partial(own, _) => own.clone(),
+                    State::Rendered(_) | State::Opaque(_) => Rendered::default(),
+                };
                 slot.problems.clear();
-                earlier
-                    .clone()
-                    .unwrap_or_else(|| State::Rendered(own.clone()))
+                unfetched = None;
+                earlier.clone().unwrap_or(State::Rendered(own))
             }
             _ => return,
         };
         if let State::Rendered(all) | State::Partial(all, _) = &state {
             slot.definitions = Arc::new(Definitions {
                 release: slot.definitions.release.clone(),
+                unfetched,
                 ..extract(&all.objects)
             });
         }
