@@ -155,6 +155,7 @@ impl Comparison {
     }
 
     fn of_trees(base: Snapshot, head: Snapshot, trees: Option<[&Tree; 2]>) -> Self {
+        let head = head.with_new_addresses(&base);
         let empty = RenderedEntrypoint::default();
         let is_edited = |owner: &Component, object: &Object| {
             let (Some([old, new]), Some(Ok(directory))) =

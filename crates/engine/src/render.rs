@@ -221,6 +221,11 @@ impl Project {
             fetcher.as_deref(),
             &mut repository,
         ));
+        let remarks = fetcher.iter().flat_map(|fetcher| fetcher.notices());
+        notices.extend(remarks.map(|message| lint::Notice {
+            message,
+            span: None,
+        }));
         self.require_objects()?;
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         let snapshot = Snapshot::new(

@@ -4,7 +4,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use config::Config;
-use flux::internal::{Charts, ComponentFiles, FileLog, Probe};
+use flux::internal::{Charts, ComponentFiles, FileLog, Probe, with_new_addresses};
 use link::internal::Catalog;
 use lint::{Notice, Redactor};
 use model::{Component, ComponentId, RenderedEntrypoint, Repository};
@@ -107,6 +107,20 @@ impl Snapshot {
             }
         }
         resumed
+    }
+
+    /// Attributes to the change from `base` the failed requests for addresses that it alters.
+    pub(crate) fn with_new_addresses(mut self, base: &Snapshot) -> Self {
+        for index in 0..self.entrypoints().len() {
+            let head = &self.entrypoints()[index];
+            let changed = base.entrypoint(&head.entrypoint).and_then(|old| {
+                with_new_addresses((old, &base.builds.0.1), (head, &self.builds.0.1))
+            });
+            if let Some(changed) = changed {
+                Arc::make_mut(&mut self.contents).repository.worlds[index] = changed;
+            }
+        }
+        self
     }
 
     /// Returns the source and the recorded reads of a component.

@@ -12,6 +12,7 @@ pub use crate::redact::{is_untyped_document, matcher, with_names_of};
 pub use crate::rules::{is_cycle, may_block, needs_empty_cluster};
 pub use crate::runner::{Scope, check_ungrouped};
 pub use crate::selection::default_level;
+pub use crate::unfetched::{describe_unfetched, is_unfetched};
 
 /// The ID of the rule for lost data, which `review` enables.
 pub const DATA_LOSS: &str = "FL-D013";

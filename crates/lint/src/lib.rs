@@ -46,6 +46,7 @@ mod sink;
 mod suggest;
 mod suppression;
 mod template;
+mod unfetched;
 mod usage;
 mod values;
 mod values_location;

@@ -380,6 +380,12 @@ impl<'a> FindingBuilder<'_, 'a> {
         self
     }
 
+    /// Like [`Self::cause`], but the cause takes no part in fingerprints. Call it last.
+    pub(crate) fn row(mut self, cause: EcoString) -> Self {
+        self.finding.members = self.finding.default_members();
+        self.cause(cause)
+    }
+
     /// Adds a note on the further components that wait for events which this problem prevents.
     pub(crate) fn blocks(self, events: impl IntoIterator<Item = Event>) -> Self {
         let linked = self.sink.linked;

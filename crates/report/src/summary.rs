@@ -17,6 +17,9 @@ use crate::{EntrypointResult, Run, validated};
 /// The maximum number of entrypoints that the result names.
 const MAX_NAMES: usize = 2;
 
+/// The result of a bootstrap without errors, if requests for its sources have failed.
+const UNFETCHED: &str = "not proven, because some sources could not be fetched";
+
 /// The inputs of the summary.
 pub(crate) struct Summary<'a> {
     pub run: &'a Run<'a>,
@@ -98,6 +101,9 @@ impl Summary<'_> {
             let scope = scope(results.iter().flat_map(blocking_errors));
             return Some(format!("does not converge in {which}{scope}"));
         }
+        if results.iter().any(has_unfetched) {
+            return Some(UNFETCHED.into());
+        }
         let timings = Vec::from_iter(results.iter().filter_map(|result| result.timing.as_ref()));
         let which = match timings.len() {
             0 => return None,
@@ -140,6 +146,8 @@ impl Summary<'_> {
     fn next(&self) -> Option<String> {
         let helps = |resolves_error| match self.last_error {
             Some(_) => resolves_error,
+            // The content that could not be fetched may define what seems to be missing.
+            None if self.run.judged.iter().any(has_unfetched) => false,
             None => self.assumptions > 0 || !self.tally.is_clean(),
         };
         if let Some(offer) = self.view.init.filter(|offer| helps(offer.resolves_error)) {
@@ -241,6 +249,9 @@ fn describe(result: &EntrypointResult, suspended: usize, verbose: bool) -> Optio
         return Some(line + scope(blocking_errors(result)));
     }
     let timing = result.timing.as_ref()?;
+    if has_unfetched(result) {
+        return Some(UNFETCHED.into());
+    }
     let mut line = format!(
         "converges{}{}",
         crate::assumptions::condition(timing.assumptions),
@@ -253,6 +264,10 @@ fn describe(result: &EntrypointResult, suspended: usize, verbose: bool) -> Optio
         }
     }
     Some(line)
+}
+
+fn has_unfetched(result: &EntrypointResult) -> bool {
+    result.findings.iter().any(lint::internal::is_unfetched)
 }
 
 /// Qualifies a bootstrap that does not converge.

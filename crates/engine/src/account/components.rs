@@ -119,11 +119,9 @@ pub(super) fn unrendered(
         {
             continue;
         }
-        let reason = comparison
-            .base()
-            .packages()
-            .unavailable()
-            .unwrap_or(&gap.reason);
+        let cause = host_failure(base, gap.component);
+        let reason = comparison.base().packages().unavailable();
+        let reason = reason.or(cause.as_deref()).unwrap_or(&gap.reason);
         gaps.insert(
             &old.key,
             eco_format!("what it deletes is unknown: {reason}"),
@@ -139,7 +137,9 @@ pub(super) fn unrendered(
                 compile_failure(packages)
             }
             State::Failed(_) => BUILD_FAILS.into(),
-            State::Partial(_, reason) | State::Opaque(reason) => reason.clone(),
+            State::Partial(_, reason) | State::Opaque(reason) => {
+                host_failure(head, id).unwrap_or_else(|| reason.clone())
+            }
         };
         let old = transition
             .component(id)
@@ -157,6 +157,12 @@ pub(super) fn unrendered(
     gaps.into_iter()
         .map(|(key, reason)| Gap::new(Weight::NotProven, key, reason))
         .collect()
+}
+
+/// Describes the failed request of a component, in the same words for all components on a host.
+fn host_failure(rendered: &RenderedEntrypoint, id: ComponentId) -> Option<EcoString> {
+    let mut own = model::internal::unfetched(rendered).filter(|it| it.component == id);
+    own.find_map(lint::internal::describe_unfetched)
 }
 
 /// Returns the address of a component's source, if the same directory is read for any address:

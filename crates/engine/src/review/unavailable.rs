@@ -71,7 +71,7 @@ pub(crate) fn drop_borrowed_findings(analysis: &mut Analysis) {
     for (rendered, result) in snapshot.entrypoints().iter().zip(&mut analysis.results) {
         let mut borrowed = BTreeSet::new();
         for component in &rendered.components {
-            if let State::Partial(known, _) = &component.state {
+            if let State::Partial(known, _) | State::Failed(known) = &component.state {
                 let objects = known.objects.iter().filter(|it| it.node.span.is_none());
                 borrowed.extend(objects.map(|it| (&component.key, &it.identity)));
             }

@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
+use model::internal::{Difference, FetchCause, Lacking, Unfetched, unfetched};
 use model::{Artifact, Component, ComponentKind, Fault, Problem, SourceKey};
 use rustc_hash::FxHashMap;
 use yaml::Span;
 
-use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
+use crate::unfetched::{describe_unfetched, row};
+use crate::{Evidence, FindingBuilder, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-X001",
@@ -25,6 +27,8 @@ const HELP: &str = "if the source cannot be fetched, point `sources.overrides` o
      as missing";
 const NOT_FOUND_HELP: &str =
     "correct the name or version in the reference, or publish the missing version";
+const NO_ADDRESS_HELP: &str =
+    "correct the address; if it is private, give Flux credentials, as with `secretRef`";
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let mut consumers: FxHashMap<&SourceKey, Vec<usize>> = FxHashMap::default();
@@ -47,6 +51,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         }
         gaps.extend(charts(linked, sink, source));
     }
+    let reported = affected_components(&gaps);
     let shared = shared_reasons(&gaps);
     let mut by_reason: BTreeMap<&EcoString, Vec<&Gap<'_>>> = BTreeMap::new();
     for gap in gaps.iter().filter(|gap| shared.contains(gap.reason)) {
@@ -60,6 +65,71 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         report_unavailable(linked, sink, some);
     }
     remote_bases(linked, sink);
+    others(linked, sink, &reported);
+}
+
+/// Returns the failure of a component's source or chart.
+fn failure<'a>(linked: &Linked<'a>, at: usize) -> Option<&'a Unfetched> {
+    unfetched(linked.world)
+        .find(|it| it.component.index() == at && it.lacking != Lacking::RemoteBase)
+}
+
+/// Returns the help for content that Flux cannot fetch either, unless only its revision is wrong.
+fn address_help(failure: Option<&Unfetched>) -> Option<&'static str> {
+    match failure?.error.cause {
+        FetchCause::Malformed => Some("correct the address"),
+        FetchCause::NotFound | FetchCause::Denied => Some(NO_ADDRESS_HELP),
+        _ => None,
+    }
+}
+
+/// Starts a warning about content that could not be fetched. After a request, the message is the
+/// cause, so that reports print one line per host, and `effect` is a note.
+fn warn<'s, 'a>(
+    sink: &'s mut Sink<'a>,
+    users: &[usize],
+    failure: Option<&Unfetched>,
+    effect: EcoString,
+) -> FindingBuilder<'s, 'a> {
+    let users = users.iter().copied();
+    let Some(description) = failure.and_then(describe_unfetched) else {
+        return sink.report(users, effect);
+    };
+    let report = sink.report(users, description).detail(effect);
+    match failure.and_then(|it| it.difference.as_ref()) {
+        Some(Difference::Credentials(reason) | Difference::Server(reason)) => {
+            report.detail(eco_format!("Flux may be able to fetch it: {reason}"))
+        }
+        Some(Difference::Address) | None => report,
+    }
+}
+
+/// Records a warning that [`warn`] has started.
+fn finish(report: FindingBuilder<'_, '_>, failure: Option<&Unfetched>) {
+    match failure.zip(failure.and_then(describe_unfetched)) {
+        // The base may have a warning about the same source, from which this one must differ.
+        Some((failure, _)) if failure.error.cause == FetchCause::LostHost => {
+            let help = "restore the host; an OCIRepository without one pulls from Docker Hub";
+            report.key(&failure.address).help(help).done();
+        }
+        Some((failure, description)) => report.help(HELP).row(row(failure, &description)).done(),
+        None => report.help(HELP).done(),
+    }
+}
+
+/// Reports the failed requests that no gap of a source covers, such as those for remote bases.
+fn others(linked: &Linked<'_>, sink: &mut Sink<'_>, reported: &[usize]) {
+    for failure in unfetched(linked.world) {
+        let at = failure.component.index();
+        let is_reported = failure.lacking != Lacking::RemoteBase && reported.contains(&at);
+        if is_reported || describe_unfetched(failure).is_none() {
+            continue;
+        }
+        let (name, address) = (linked.name(at), &failure.address);
+        let effect = eco_format!("{address} is unavailable, so `{name}` is not fully rendered");
+        let report = warn(sink, &[at], Some(failure), effect);
+        finish(report.key(name).at(failure.span), Some(failure));
+    }
 }
 
 /// A source object and its location.
@@ -114,6 +184,7 @@ fn remote_bases(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
     for ((span, reason), users) in absent {
         let names = names(linked, &users);
+        let failure = unfetched(linked.world).find(|it| it.span == span);
         sink.report(
             users.iter().copied(),
             eco_format!("{names} cannot be built: {reason}"),
@@ -122,7 +193,7 @@ fn remote_bases(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .key(legacy::quoted_in(reason))
         .severity(Severity::Error)
         .at(span)
-        .help(NOT_FOUND_HELP)
+        .help(address_help(failure).unwrap_or(NOT_FOUND_HELP))
         .done();
     }
 }
@@ -187,13 +258,16 @@ fn report_missing_content(
         describe(source.key),
         names(linked, &users)
     );
+    let help = address_help(users.iter().find_map(|at| failure(linked, *at)));
     sink.report(users.iter().copied(), message)
         .key(source.key)
         .key(legacy::components(linked, &users))
         .severity(Severity::Error)
         .at(source.span)
         .detail(reason.clone())
-        .help("correct the name, version or path in the source, or publish the missing content")
+        .help(help.unwrap_or(
+            "correct the name, version or path in the source, or publish the missing content",
+        ))
         .done();
 }
 
@@ -256,13 +330,14 @@ fn report_missing_chart(
         .key(legacy::x001_chart(linked, &users, reason))
         .severity(Severity::Error)
         .at(first);
-    for (at, span) in requests {
+    for (at, span) in requests.filter(|(_, span)| *span != first) {
         report = report.detail_of("also requested here", *span, *at);
     }
     if !source.span.is_none() {
         report = report.detail_at("the source is defined here", source.span);
     }
-    report.help(NOT_FOUND_HELP).done();
+    let help = address_help(users.iter().find_map(|at| failure(linked, *at)));
+    report.help(help.unwrap_or(NOT_FOUND_HELP)).done();
 }
 
 /// Reports the failures of one source.
@@ -281,8 +356,8 @@ fn report_unavailable(linked: &Linked<'_>, sink: &mut Sink<'_>, gaps: &[Gap<'_>]
             "failed to fetch a chart from {source_name}, so {names} could not be rendered"
         ),
     };
-    let mut report = sink
-        .report(users.iter().copied(), message)
+    let failure = users.iter().find_map(|at| failure(linked, *at));
+    let mut report = warn(sink, &users, failure, message)
         .key(source.key)
         .key(legacy::components(linked, &users))
         .at(source.span);
@@ -295,7 +370,7 @@ fn report_unavailable(linked: &Linked<'_>, sink: &mut Sink<'_>, gaps: &[Gap<'_>]
             report = report.detail_of(gap.reason.clone(), *span, *at);
         }
     }
-    report.help(HELP).done();
+    finish(report, failure);
 }
 
 /// Reports several sources that failed for the same reason.
@@ -308,21 +383,22 @@ fn report_shared_failure(
     let users = affected_components(gaps.iter().copied());
     let mut sources: Vec<Source<'_>> = gaps.iter().map(|gap| gap.source).collect();
     sources.dedup_by(|a, b| a.key == b.key);
-    let message = eco_format!(
-        "{reason}, so {} sources are unavailable and {} could not be rendered",
-        sources.len(),
-        names(linked, &users)
-    );
+    let failure = users.iter().find_map(|at| failure(linked, *at));
+    let (number, names) = (sources.len(), names(linked, &users));
+    let mut message =
+        eco_format!("{number} sources are unavailable and {names} could not be rendered");
+    if failure.and_then(describe_unfetched).is_none() {
+        message = eco_format!("{reason}, so {message}");
+    }
     let first = sources.first().map_or(Span::NONE, |source| source.span);
-    let mut report = sink
-        .report(users.iter().copied(), message)
+    let mut report = warn(sink, &users, failure, message)
         .key(legacy::x001_shared(linked, &users, reason, sources.len()))
         .at(first);
     for source in sources {
         let text = eco_format!("{} is unavailable", describe(source.key));
         report = report.detail_at(text, source.span);
     }
-    report.help(HELP).done();
+    finish(report, failure);
 }
 
 /// Returns the distinct components that the gaps affect.
