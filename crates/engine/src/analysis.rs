@@ -115,6 +115,10 @@ impl Snapshot {
         });
         let mut notices = notices::collect(self, &options.rules, &used, control.today);
         notices.extend_from_slice(self.notices());
+        notices.extend(self.fetch_notices().iter().map(|message| Notice {
+            message: message.clone(),
+            span: None,
+        }));
         notices.extend_from_slice(options.observations.notices());
         for notice in &mut notices {
             notice.message = self.redactor().message(&notice.message).as_ref().into();

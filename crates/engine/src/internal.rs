@@ -35,6 +35,11 @@ pub fn unconfigured(host: &mut Host) -> Result<Project, Error> {
     host.project_with(&ConfigSource::Defaults)
 }
 
+/// Returns the unredacted remarks on the fetches of a snapshot, which an analysis also has.
+pub fn fetch_notices(snapshot: &crate::Snapshot) -> &[ecow::EcoString] {
+    snapshot.fetch_notices()
+}
+
 /// Returns the files that a host has read since they last changed.
 pub fn read_files(host: &Host) -> Vec<ecow::EcoString> {
     host.read_files()

@@ -221,11 +221,7 @@ impl Project {
             fetcher.as_deref(),
             &mut repository,
         ));
-        let remarks = fetcher.iter().flat_map(|fetcher| fetcher.notices());
-        notices.extend(remarks.map(|message| lint::Notice {
-            message,
-            span: None,
-        }));
+        let fetch_notices = fetcher.as_ref().map(|fetcher| fetcher.notices());
         self.require_objects()?;
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         let snapshot = Snapshot::new(
@@ -237,6 +233,7 @@ impl Project {
             cache.results.clone(),
             packages,
         )
+        .with_fetch_notices(fetch_notices.unwrap_or_default())
         .with_shard(shard)
         .with_builds(charts, files)
         .with_secrets_of(&options.earlier)

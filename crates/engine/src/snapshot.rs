@@ -4,6 +4,7 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use config::Config;
+use ecow::EcoString;
 use flux::internal::{Charts, ComponentFiles, FileLog, Probe, with_new_addresses};
 use link::internal::Catalog;
 use lint::{Notice, Redactor};
@@ -24,6 +25,7 @@ pub struct Snapshot {
     shard: Option<Arc<ShardInfo>>,
     builds: Arc<AssertUnwindSafe<(Charts, FileLog)>>,
     catalog: Catalog,
+    fetch_notices: Arc<[EcoString]>,
 }
 
 #[derive(Clone)]
@@ -67,6 +69,14 @@ impl Snapshot {
             shard: None,
             builds: Arc::default(),
             catalog: Catalog::default(),
+            fetch_notices: Arc::default(),
+        }
+    }
+
+    pub(crate) fn with_fetch_notices(self, notices: Vec<EcoString>) -> Self {
+        Snapshot {
+            fetch_notices: notices.into(),
+            ..self
         }
     }
 
@@ -206,6 +216,11 @@ impl Snapshot {
     /// Returns the notices about inputs that could not be loaded.
     pub(crate) fn notices(&self) -> &[Notice] {
         &self.contents.notices
+    }
+
+    /// Returns the unredacted remarks on fetches that succeeded in spite of a problem.
+    pub(crate) fn fetch_notices(&self) -> &[EcoString] {
+        &self.fetch_notices
     }
 
     pub(crate) fn cache(&self) -> &Results {

@@ -195,6 +195,13 @@ pub fn with_progress<T>(
     work(&options)
 }
 
+/// Prints the notices about fetches, for a command whose output has no place for them.
+pub fn print_fetch_notices(snapshot: &Snapshot) {
+    for notice in engine::internal::fetch_notices(snapshot) {
+        output::eprint(&format!("warning: {notice}"));
+    }
+}
+
 fn print_downloads(statistics: &Statistics) {
     if statistics.traffic.requests == 0 {
         return;

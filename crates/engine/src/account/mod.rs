@@ -158,6 +158,11 @@ pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
         account.cluster(&old.entrypoint).gaps.push(gap);
     }
     account.add_repairs(comparison);
+    if let Some(first) = comparison.head().entrypoints().first() {
+        let notices = comparison.head().fetch_notices().iter();
+        let own = account.cluster(&first.entrypoint);
+        own.notices.extend(notices.map(ToString::to_string));
+    }
     files::record(projects, view, &explained, &mut account);
     projects
         .into_iter()

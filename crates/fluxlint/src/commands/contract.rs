@@ -70,9 +70,13 @@ fn push(image: &str, path: &Path, network: &NetworkArgs, quiet: bool) -> Result<
 
 fn pull(image: &str, path: Option<&Path>, network: &NetworkArgs) -> Result<Outcome, Error> {
     let ImageRef { url, reference, .. } = parse_image(image)?;
-    let bytes = fetcher(network)?
+    let fetcher = fetcher(network)?;
+    let bytes = fetcher
         .attachment(&url, &reference, CONTRACT_ATTACHMENT)
         .map_err(|error| registry_error(format!("cannot read the contract of {image}"), &error))?;
+    for notice in fetcher.notices() {
+        output::eprint(&format!("warning: {notice}"));
+    }
     let Some(bytes) = bytes else {
         failure::print(
             &Error::new(format!("{image} has no contract"))

@@ -16,6 +16,7 @@ pub fn run(args: &DiffArgs, quiet: bool) -> Result<Outcome, Error> {
     let mut options = project::render_options(&args.repo.network, &args.entrypoints);
     options.shard = args.shard;
     let comparison = project::compare(&project::open(&args.repo)?, &base, options, quiet)?;
+    project::print_fetch_notices(comparison.head());
     project::require_compiled(comparison.head())?;
     let report = DiffReport::new(
         env!("CARGO_PKG_VERSION"),

@@ -34,6 +34,7 @@ pub fn run(args: &RenderArgs, quiet: bool) -> Result<Outcome, Error> {
         &[files, args.entrypoints.clone()].concat(),
     );
     let snapshot = project::render(&project, options, quiet)?;
+    project::print_fetch_notices(&snapshot);
     project::require_compiled(&snapshot)?;
     let parts = select(snapshot.entrypoints(), &names, args)?;
     let text = match args.format {

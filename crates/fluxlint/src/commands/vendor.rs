@@ -40,6 +40,7 @@ pub fn run(args: &VendorArgs, quiet: bool) -> Result<Outcome, Error> {
     for entrypoints in files.into_iter().map(|file| vec![file]).chain(directories) {
         options.entrypoints = entrypoints;
         let snapshot = project::render(&project, options.clone(), quiet)?;
+        project::print_fetch_notices(&snapshot);
         // Any other error hides which sources are needed, or refuses their content.
         let is_refused = |it: &Diagnostic| {
             it.severity == Severity::Error
