@@ -422,7 +422,7 @@ fn errors_name_the_source_and_its_location() {
                 "GitRepository",
                 &format!("url: 'http://{at}/none.git', ref: {{tag: v1}}"),
             ),
-            "warning",
+            "error",
             "/none.git does not exist",
         ),
         (
@@ -456,7 +456,7 @@ fn errors_name_the_source_and_its_location() {
                 "Bucket",
                 &format!("endpoint: '{at}', bucketName: other, insecure: true"),
             ),
-            "warning",
+            "error",
             "/other does not exist",
         ),
         (

@@ -77,6 +77,7 @@ mod secrets;
 mod shard_formats;
 mod shards;
 mod short_report;
+mod source_failures;
 mod sources;
 mod switching;
 mod template;

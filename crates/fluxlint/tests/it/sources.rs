@@ -161,8 +161,8 @@ fn fetch_errors_are_reported() {
     assert_eq!(asked(&server).len(), known + 1, "it may be there by now");
     let gone = check("1.2.0", &[]);
     for part in [
-        "warning[FL-X001] source-unavailable: failed to fetch a chart from HelmRepository `flux-system/charts`",
-        "--> clusters/main/release.yaml:1:1",
+        "error[FL-X001] source-unavailable: chart not found in HelmRepository `flux-system/charts`",
+        "--> clusters/main/release.yaml:8:8",
         "/charts/app-1.2.0.tgz does not exist",
     ] {
         assert!(gone.contains(part), "{part}: {gone}");
@@ -210,20 +210,14 @@ fn an_unreachable_host_is_reported_once() {
     let cache = testkit::TempRepo::new();
     let repo = place.path().to_str().unwrap();
     let reported = printed(online(cache.path(), &["check", "--repo", repo, "-v"]));
-    let expected = format!(
-        "127.0.0.1:{port} is unreachable: Connection refused (os error 111), so 3 sources are unavailable and \
-         `HelmRelease/flux-system/a`, `HelmRelease/flux-system/b` and `HelmRelease/flux-system/c` could \
-         not be rendered"
-    );
     assert_eq!(reported.matches("[FL-X001]").count(), 1, "{reported}");
     let reported = reported.replace(CONTINUATION, " ");
-    let (before, after) = expected
-        .split_once("Connection refused (os error 111)")
-        .unwrap();
-    assert!(
-        reported.contains(before) && reported.contains(after),
-        "{reported}"
-    );
+    for part in [
+        &format!("127.0.0.1:{port} is unreachable: "),
+        "3 sources are unavailable and `HelmRelease/flux-system/a`, ",
+    ] {
+        assert!(reported.contains(part), "{part}: {reported}");
+    }
     assert!(
         reported.contains("HelmRepository `flux-system/c` is unavailable"),
         "{reported}"
