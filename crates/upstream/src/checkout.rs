@@ -55,7 +55,9 @@ impl Checkout {
             let result = match kind {
                 Kind::Directory => std::fs::create_dir_all(&to),
                 Kind::File => match tree.read(path) {
-                    Ok(bytes) => std::fs::write(&to, &bytes),
+                    // Where case is ignored, one file must not silently replace another.
+                    Ok(bytes) => std::fs::File::create_new(&to)
+                        .and_then(|mut file| std::io::Write::write_all(&mut file, &bytes)),
                     // Files that the native renderer cannot read are hidden from the program
                     // too.
                     Err(_) => Ok(()),

@@ -12,7 +12,8 @@ use crate::{Backend, DirEntry, Error, Kind};
 /// The default maximum file size: 64 MiB.
 pub const MAX_FILE: u64 = 64 << 20;
 
-/// A directory on disk, read on demand. Listings omit `.git` and non-UTF-8 names.
+/// A directory on disk, read on demand. Listings omit `.git` and non-UTF-8 names. Paths are
+/// case-sensitive on every file system.
 #[derive(Clone, Debug)]
 pub struct Disk {
     root: PathBuf,
@@ -51,6 +52,9 @@ impl Disk {
         }
         // The paths differ only if a symlink was traversed.
         if !self.symlinks && real != full {
+            return Err(Error::NotFound(path.into()));
+        }
+        if crate::case::stored_path(&self.root, Path::new(path)) != full {
             return Err(Error::NotFound(path.into()));
         }
         let metadata = fs::metadata(&real).map_err(|error| io_error(path, &error))?;

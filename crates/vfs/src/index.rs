@@ -189,6 +189,29 @@ impl Index {
         is_skipped.then(|| self.blob(path, entry)).flatten()
     }
 
+    /// Returns the regular files that are checked out below the prefix, relative to it.
+    pub fn checked_out_files(&self) -> Vec<&str> {
+        let mut files = Vec::new();
+        for entry in self.state.entries() {
+            let is_file = matches!(entry.mode, Mode::FILE | Mode::FILE_EXECUTABLE);
+            if is_file
+                && !entry.flags.contains(Flags::SKIP_WORKTREE)
+                && let Ok(path) = entry.path(&self.state).to_str()
+                && path.split('/').all(is_name)
+            {
+                files.extend(below(path, &self.prefix));
+            }
+        }
+        files
+    }
+
+    /// Reads a file from its object from now on, as if it were not checked out.
+    pub fn skip(&mut self, path: EcoString) {
+        if let Some(id) = self.entry(&path).map(|entry| entry.id) {
+            self.skipped.files.insert(path, id);
+        }
+    }
+
     pub fn tracks(&self, path: &str) -> bool {
         self.state.entry_range(path.into()).is_some() || self.skipped.files.contains_key(path)
     }

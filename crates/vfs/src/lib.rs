@@ -5,6 +5,7 @@
 //! root itself is the empty path. Nothing outside the root can be read.
 
 mod archive;
+mod case;
 mod changes;
 #[cfg(feature = "git")]
 mod commit;
@@ -31,6 +32,8 @@ mod record;
 mod replace;
 #[cfg(feature = "git")]
 mod repository;
+#[cfg(feature = "git")]
+mod spelling;
 mod submodules;
 mod versioned;
 #[cfg(feature = "git")]
@@ -58,6 +61,7 @@ pub use worktree::WorkTree;
 /// Items for the other crates of fluxlint. They are not part of the supported API.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::case::stored_path;
     pub use crate::changes::changed_paths;
     pub use crate::path::below;
     pub use crate::replace::{Change, is_stream, replace, replace_all};
@@ -74,7 +78,7 @@ pub mod internal {
         commit::open_commit,
         convert::{has_crlf, to_lf},
         objects::{Fetch, OpenError, Promisor},
-        repository::{commit_id, count_commits, default_branch, messages},
+        repository::{commit_id, count_commits, default_branch, default_branch_name, messages},
         working_copy::{ReadOptions, WorkingCopy},
     };
 }

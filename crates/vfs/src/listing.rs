@@ -93,6 +93,12 @@ impl Listing {
         files
     }
 
+    /// Returns the paths of all directories, in no particular order.
+    #[cfg(feature = "git")]
+    pub(crate) fn directories(&self) -> impl Iterator<Item = &EcoString> {
+        self.dirs.keys()
+    }
+
     /// Lists a directory.
     pub(crate) fn list(&self, path: &str) -> Result<Vec<DirEntry>, Error> {
         match self.dirs.get(path) {

@@ -192,6 +192,29 @@ pub fn default_branch(repository: &GitRepository) -> Option<String> {
     })
 }
 
+/// Returns the name that the default branch has in the repository that is pushed to.
+pub fn default_branch_name(repository: &GitRepository) -> Option<String> {
+    let local = repository.local();
+    let target = |name: &str, prefix: &str| {
+        let reference = local.find_reference(name).ok()?;
+        let target = reference.target();
+        let branch = target.try_name()?.as_bstr().to_str().ok()?;
+        branch.strip_prefix(prefix).map(str::to_owned)
+    };
+    let conventional = || {
+        let branch = default_branch(repository)?;
+        Some(
+            branch
+                .split_once('/')
+                .map_or(&*branch, |(_, name)| name)
+                .to_owned(),
+        )
+    };
+    target("refs/remotes/origin/HEAD", "refs/remotes/origin/")
+        .or_else(conventional)
+        .or_else(|| target("HEAD", "refs/heads/"))
+}
+
 /// Returns the hash of the commit that a revision names.
 pub fn commit_id(repository: &GitRepository, revision: &str) -> Option<String> {
     Some(repository.resolve(revision).ok()?.0.to_string())

@@ -14,7 +14,7 @@ use crate::path::{below, child};
 use crate::submodules::{Submodule, Unread};
 use crate::versioned::{self, GitView, MissingObjects, ObjectId, Versioned};
 use crate::worktree::scan_with_unsaved;
-use crate::{Backend, DirEntry, Error, Kind, WorkTree};
+use crate::{Backend, DirEntry, Error, Kind, WorkTree, case, spelling};
 
 /// The way in which a working tree or a commit is read.
 #[derive(Clone, Default)]
@@ -47,7 +47,10 @@ impl WorkingCopy {
         options: &ReadOptions,
     ) -> Result<Self, OpenError> {
         let mut disk = scan_with_unsaved(root, unsaved)?;
-        let index = Index::around(&disk.root, options.fetch.clone())?;
+        let mut index = Index::around(&disk.root, options.fetch.clone())?;
+        if let Some(index) = &mut index {
+            use_tracked_names(&mut disk, index);
+        }
         if let Some(index) = index.as_ref().filter(|_| !options.fetches_on_demand) {
             index.prefetch()?;
         }
@@ -119,6 +122,25 @@ impl WorkingCopy {
             Some(Submodule { path, ..submodule })
         };
         found.into_iter().filter_map(relative).collect()
+    }
+}
+
+/// On a file system that ignores case, lists the files under the names that Git would commit.
+fn use_tracked_names(disk: &mut WorkTree, index: &mut Index) {
+    if !case::is_ignored_at(&index.top.join(".git")) {
+        return;
+    }
+    let root = &disk.root;
+    let find = |path: &str| {
+        let stored = case::stored_path(root, Path::new(path));
+        // Git does not follow links, and one may lead out of the repository.
+        let is_file = stored.is_file() && stored.canonicalize().is_ok_and(|real| real == stored);
+        let relative = stored.strip_prefix(root).ok().filter(|_| is_file)?;
+        crate::normalize(&relative.to_str()?.replace(std::path::MAIN_SEPARATOR, "/")).ok()
+    };
+    let displaced = spelling::follow_index(&mut disk.listing, &index.checked_out_files(), find);
+    for path in displaced {
+        index.skip(child(&index.prefix, &path));
     }
 }
 

@@ -2,5 +2,7 @@
 #![cfg(test)]
 
 #[cfg(feature = "git")]
+mod case;
+#[cfg(feature = "git")]
 mod commit;
 mod disk;
