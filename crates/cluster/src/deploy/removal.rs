@@ -1,6 +1,7 @@
 //! Decides from its live state whether an object that has left the graph may be deleted.
 
 use std::collections::HashSet;
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use rollout::deploy::{Inventory, PrunePlan};
@@ -20,6 +21,9 @@ pub(super) enum Decision {
     Retain(String),
     Delete(Collection, Value),
 }
+
+/// The time after which discovery is expected to reflect a deleted CRD.
+const DISCOVERY_DELAY: Duration = Duration::from_secs(1);
 
 /// A prune plan, compared with the cluster.
 #[derive(Default)]
@@ -176,6 +180,23 @@ impl Removal {
 
     /// Returns an object outside the plan that would be deleted with a Namespace or CRD.
     async fn find_collateral(
+        &self,
+        target: &Target<'_>,
+        object: &ObjectRef,
+        live: &Value,
+    ) -> Result<Option<String>, ClusterError> {
+        // A CRD that is deleted meanwhile stays in discovery for a moment, while its list is not
+        // found. That cannot count as empty, because a starting API server answers the same.
+        for _ in 0..2 {
+            match self.scan_contents(target, object, live).await {
+                Err(ClusterError::Rejected(_)) => tokio::time::sleep(DISCOVERY_DELAY).await,
+                result => return result,
+            }
+        }
+        self.scan_contents(target, object, live).await
+    }
+
+    async fn scan_contents(
         &self,
         target: &Target<'_>,
         object: &ObjectRef,
