@@ -12,8 +12,30 @@ use crate::common::{fluxlint, tree};
 const MARKER: &str = "<!-- fluxlint comment default -->";
 const TOKEN: &str = "token-for-comments";
 
+/// A response that replaces the next one to a request with this method.
+#[derive(Clone, Copy)]
+struct Fault {
+    method: &'static str,
+    status: u16,
+    header: Option<(&'static str, &'static str)>,
+    /// Whether the request has its effect nevertheless.
+    is_processed: bool,
+}
+
+impl Fault {
+    fn new(method: &'static str, status: u16) -> Self {
+        Fault {
+            method,
+            status,
+            header: None,
+            is_processed: false,
+        }
+    }
+}
+
 /// A merge request with its comments.
 pub struct Service {
+    faults: Arc<Mutex<Vec<Fault>>>,
     server: loopback::Server,
     comments: Arc<Mutex<Vec<Value>>>,
     events: TempRepo,
@@ -38,7 +60,7 @@ impl Service {
                 "user",
             ),
         };
-        let server = serve(move |request| {
+        let answer = move |request: &loopback::Request| {
             if request.header("authorization") != Some(&format!("Bearer {TOKEN}")) {
                 return status(401, "{}");
             }
@@ -72,12 +94,29 @@ impl Service {
                 }
                 _ => status(404, "{}"),
             }
+        };
+        let faults = Arc::new(Mutex::new(Vec::<Fault>::new()));
+        let pending = faults.clone();
+        let server = serve(move |request| {
+            let mut pending = pending.lock().unwrap();
+            let Some(at) = pending.iter().position(|it| it.method == request.method) else {
+                return answer(request);
+            };
+            let fault = pending.remove(at);
+            if fault.is_processed {
+                answer(request);
+            }
+            match fault.header {
+                Some((name, value)) => status(fault.status, "{}").with(name, value),
+                None => status(fault.status, "{}"),
+            }
         });
         let events = tree(&[
             ("pull", r#"{"pull_request": {"number": 7}}"#),
             ("push", "{}"),
         ]);
         Service {
+            faults,
             server,
             comments,
             events,
@@ -248,4 +287,51 @@ fn a_rejected_token_names_the_permission() {
         "{error}"
     );
     assert!(!error.contains("expired-token"));
+}
+
+#[test]
+fn repeats_reads_updates_and_rate_limited_requests() {
+    for (is_gitlab, update, limit) in [(false, "PATCH", 403), (true, "PUT", 429)] {
+        let service = Service::start(is_gitlab);
+        let limited = Fault {
+            header: Some(("retry-after", "0")),
+            ..Fault::new("POST", limit)
+        };
+        let faults = [Fault::new("GET", 502), limited, Fault::new(update, 503)];
+        service.faults.lock().unwrap().extend(faults);
+        service.comment("first").assert().success();
+        service.comment("second").assert().success();
+        assert_eq!(service.bodies(), [format!("{MARKER}\nsecond\n\n")]);
+        assert!(service.faults.lock().unwrap().is_empty());
+    }
+}
+
+#[test]
+fn never_repeats_a_creation_that_may_have_succeeded() {
+    for (is_processed, code, count) in [(true, 0, 1), (false, 2, 0)] {
+        let service = Service::start(false);
+        let fault = Fault {
+            is_processed,
+            ..Fault::new("POST", 504)
+        };
+        service.faults.lock().unwrap().push(fault);
+        service.comment("x").assert().code(code);
+        assert_eq!(service.bodies().len(), count);
+        let requests = service.server.requests();
+        assert_eq!(requests.iter().filter(|it| it.method == "POST").count(), 1);
+    }
+}
+
+/// The token of an app also gets 403 for its user, and then only a bot's comment is its own.
+#[test]
+fn an_exhausted_rate_limit_is_not_a_missing_permission() {
+    let service = Service::start(false);
+    service.faults.lock().unwrap().push(Fault {
+        header: Some(("x-ratelimit-remaining", "0")),
+        ..Fault::new("GET", 403)
+    });
+    let output = service.comment("x").output().unwrap();
+    let error = String::from_utf8(output.stderr).unwrap();
+    assert!(error.contains("limits the rate"), "{error}");
+    assert!(service.bodies().is_empty());
 }

@@ -1,6 +1,7 @@
 //! The comment APIs of GitHub, GitLab, and Gitea or Forgejo.
 
 use std::path::Path;
+use std::time::Duration;
 
 use engine::Error;
 use serde_json::{Value, json};
@@ -11,6 +12,11 @@ use source::url::Url;
 const PAGE_SIZE: usize = 100;
 const MAX_PAGES: usize = 100;
 const MAX_RESPONSE_BYTES: u64 = 64 << 20;
+
+/// The number of times that a request is repeated after a rate limit, or a comment is looked for.
+const RETRIES: u32 = 3;
+const PAUSE: Duration = Duration::from_secs(1);
+const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, PartialEq)]
 enum Service {
@@ -29,7 +35,10 @@ pub struct MergeRequest {
     /// The URL of one comment, without its ID.
     comment: Url,
     authorization: String,
+    /// Retries temporary failures. Reading and replacing a comment are safe to repeat.
     client: Client,
+    /// Sends a request once, because repeating a `POST` could create a second comment.
+    single_try: Client,
 }
 
 impl MergeRequest {
@@ -63,8 +72,7 @@ impl MergeRequest {
         let token = variable("FLUXLINT_TOKEN")
             .ok_or_else(|| Error::new("FLUXLINT_TOKEN is not set").help(service.token_help()))?;
         let api = Url::parse(&api).map_err(|cause| failure().because(cause))?;
-        // A retried request could create a second comment.
-        let limits = NetworkLimits {
+        let once = NetworkLimits {
             tries: 1,
             ..NetworkLimits::default()
         };
@@ -74,7 +82,8 @@ impl MergeRequest {
             comment: api.below(&comment),
             api,
             authorization: format!("Bearer {}", token.trim()),
-            client: Client::new(limits, false),
+            client: Client::new(NetworkLimits::default(), false),
+            single_try: Client::new(once, false),
         }))
     }
 
@@ -108,10 +117,24 @@ impl MergeRequest {
         Err(failure().because(format!("there are more than {MAX_PAGES} pages of comments")))
     }
 
-    /// Adds a comment.
-    pub fn create_comment(&self, body: &str) -> Result<(), Error> {
-        let reply = self.send(Method::GetOrPost, &self.comments, Some(body))?;
-        self.decode(&reply).map(drop)
+    /// Adds a comment whose body starts with `marker`.
+    pub fn create_comment(&self, marker: &str, body: &str) -> Result<(), Error> {
+        let error = match self.send(Method::GetOrPost, &self.comments, Some(body)) {
+            Ok(reply) if reply.status < 500 => return self.decode(&reply).map(drop),
+            Ok(reply) => self.status_error(&reply),
+            Err(error) => error,
+        };
+        // A gateway can give up on a request that the service still completes, even later. So the
+        // comment's absence does not make it safe to send the request again.
+        for _ in 0..RETRIES {
+            std::thread::sleep(PAUSE);
+            match self.find_comment(marker) {
+                Ok(Some(_)) => return Ok(()),
+                Ok(None) => {}
+                Err(_) => break,
+            }
+        }
+        Err(error.help("run the job again, which creates or updates the comment"))
     }
 
     /// Replaces the body of a comment.
@@ -143,25 +166,63 @@ impl MergeRequest {
             stays: true,
             ..Request::new(url, MAX_RESPONSE_BYTES)
         };
-        self.client
-            .send_as(method, &request)
-            .map_err(|cause| failure().because(cause))
+        let creates = method == Method::GetOrPost && body.is_some();
+        let client = if creates {
+            &self.single_try
+        } else {
+            &self.client
+        };
+        let mut retries = 0;
+        loop {
+            let result = client.send_as(method, &request);
+            // A rate limit rejects a request before it has any effect.
+            let pause = match &result {
+                Ok(reply) if reply.status == 403 => github_rate_limit(reply),
+                Err(source::Error::RateLimited { after, .. }) if creates => {
+                    Some(after.map_or(PAUSE, Duration::from_secs))
+                }
+                _ => None,
+            };
+            let Some(pause) = pause else {
+                return result.map_err(|cause| failure().because(cause));
+            };
+            if retries == RETRIES || pause > LONGEST_PAUSE {
+                let cause = format!("{} limits the rate of requests", url.bare());
+                return Err(failure().because(cause).help("run the job again later"));
+            }
+            std::thread::sleep(pause);
+            retries += 1;
+        }
     }
 
     fn decode(&self, reply: &Reply) -> Result<Value, Error> {
-        if reply.is_success() {
-            return serde_json::from_slice(&reply.body).map_err(|cause| failure().because(cause));
+        if !reply.is_success() {
+            return Err(self.status_error(reply));
         }
+        serde_json::from_slice(&reply.body).map_err(|cause| failure().because(cause))
+    }
+
+    fn status_error(&self, reply: &Reply) -> Error {
         let error = failure().because(format!(
             "{} returned status {}",
             reply.url.bare(),
             reply.status
         ));
-        Err(match reply.status {
+        match reply.status {
             401 | 403 | 404 => error.help(self.service.token_help()),
             _ => error,
-        })
+        }
     }
+}
+
+/// Returns the time to wait if a 403 is a rate limit, and not a missing permission.
+fn github_rate_limit(reply: &Reply) -> Option<Duration> {
+    let number = |name| reply.header(name)?.trim().parse::<u64>().ok();
+    if let Some(seconds) = number("retry-after") {
+        return Some(Duration::from_secs(seconds));
+    }
+    // This limit lasts for up to an hour.
+    (number("x-ratelimit-remaining") == Some(0)).then_some(Duration::MAX)
 }
 
 impl Service {

@@ -40,7 +40,7 @@ fn publish(request: &MergeRequest, id: &str, reports: &[String]) -> Result<&'sta
             Ok("no comment: the change reaches no cluster")
         }
         None => request
-            .create_comment(&body)
+            .create_comment(&marker, &body)
             .map(|()| "created the comment"),
     }
 }
