@@ -153,6 +153,27 @@ fn the_action_passes_the_inputs_of_a_review() {
 }
 
 #[test]
+fn the_action_reviews_an_entry_of_a_merge_queue_without_a_comment() {
+    if testkit::program("bash").is_none() {
+        return;
+    }
+    let job = Job::new(false);
+    let base = job.repo.git(&["rev-parse", "origin/main"]);
+    let event = serde_json::json!({"merge_group": {"base_sha": base.trim()}});
+    job.scratch.write("event.json", event.to_string());
+    let path = job.scratch.join("event.json");
+    let queue = [
+        ("GITHUB_BASE_REF", ""),
+        ("GITHUB_EVENT_NAME", "merge_group"),
+        ("GITHUB_EVENT_PATH", path.to_str().unwrap()),
+    ];
+    assert!(job.run(&queue, 0).is_empty());
+    assert!(job.scratch.read("summary").contains("indigo"));
+    job.repo.git(&["rm", "-q", "cluster/ours.yaml"]);
+    assert!(job.run(&queue, 1).is_empty());
+}
+
+#[test]
 fn gitlab_checks_the_default_branch_without_a_comment() {
     if testkit::program("bash").is_none() {
         return;

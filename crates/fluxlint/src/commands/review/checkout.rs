@@ -70,22 +70,9 @@ pub fn untracked_files(
     ));
 }
 
-/// Reports that the base is the reviewed commit itself. `is_target` tells whether CI named it as
-/// the target of a pull request.
-pub fn own_base(reference: &str, is_target: bool, part: &mut Part) {
-    if is_target {
-        part.add_general_gap(Gap {
-            weight: Weight::NotProven,
-            condition: Condition::Always,
-            subject: reference.into(),
-            reason: "the job has checked out this target of the pull request, and not its change"
-                .into(),
-            files: Vec::new(),
-            help: Some("check out the head of the pull request, or pass it with `--rev`".into()),
-        });
-    } else {
-        part.notices.push(format!(
-            "the base `{reference}` is the reviewed commit itself; to review the last commit, pass `--base HEAD~1`"
-        ));
-    }
+/// Reports that the base is the reviewed commit itself.
+pub fn own_base(reference: &str, part: &mut Part) {
+    part.notices.push(format!(
+        "the base `{reference}` is the reviewed commit itself; to review the last commit, pass `--base HEAD~1`"
+    ));
 }

@@ -84,6 +84,7 @@ impl Task for Reviewer<'_> {
             Some(name) => (head.base(&name)?, engine::internal::messages(&head, &name)?),
             None => (head.clone(), Vec::new()),
         };
+        base::require_change(self.args, &head, &base)?;
         base::upgrade(self.args, &mut head)?;
         Ok(Revisions {
             head,
@@ -258,7 +259,7 @@ impl Reviewer<'_> {
             checkout::untracked_files(projects, &untracked, &compared, first);
             if changed_files == 0 && !is_upgrade && engine::internal::is_own_base(head, projects[0])
             {
-                checkout::own_base(reference, base::is_target(args), first);
+                checkout::own_base(reference, first);
             }
         }
         let settings = self.edited_settings(projects, &account.changed, &findings, &mut parts)?;

@@ -17,7 +17,7 @@ fn broken_web() -> String {
 }
 
 #[track_caller]
-fn assert_has(text: &str, phrase: &str) {
+pub(super) fn assert_has(text: &str, phrase: &str) {
     assert!(
         text.replace('`', "").contains(phrase),
         "no {phrase:?} in:\n{text}"
@@ -614,11 +614,6 @@ fn the_answer_says_how_the_base_relates_to_the_change() {
         "the base main is the reviewed commit itself",
     );
     repo.git(&["update-ref", "refs/remotes/origin/main", "HEAD"]);
-    let (status, text) = finish(review_command(&repo).env("GITHUB_BASE_REF", "main"));
-    assert!(
-        status == 1 && text.starts_with("not proven: cannot check origin/main"),
-        "{text}"
-    );
 
     repo.git(&["checkout", "-qb", "topic", "HEAD~1"]);
     repo.write("cluster/b.yaml", config_map("b"));

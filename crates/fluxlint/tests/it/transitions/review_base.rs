@@ -1,5 +1,6 @@
 //! The choice of the base of `review`.
 
+use super::account::assert_has;
 use super::review::removal;
 use super::*;
 
@@ -76,4 +77,61 @@ fn a_merged_revision_is_compared_with_its_parent() {
     repo.commit();
     assert_review(&repo, &[], 0, "safe: no cluster changes compared with main");
     assert_review(&repo, &["--rev", "HEAD"], 1, DELETES);
+}
+
+#[test]
+fn an_entry_of_a_merge_queue_is_compared_with_the_one_before_it() {
+    let repo = clone(&[]);
+    repo.write("README.md", "the second entry");
+    repo.commit();
+    for (base, status) in [("HEAD~1", 0), ("HEAD~2", 1), ("HEAD", 2)] {
+        let base = repo.git(&["rev-parse", base]);
+        let group = serde_json::json!({"base_sha": base.trim(), "base_ref": "refs/heads/trunk"});
+        repo.write(".git/event.json", format!(r#"{{"merge_group": {group}}}"#));
+        let command = review_command(&repo)
+            .env("GITHUB_EVENT_NAME", "merge_group")
+            .env("GITHUB_EVENT_PATH", repo.join(".git/event.json"));
+        let (actual, text) = finish(command);
+        assert_eq!(actual, status, "{text}");
+    }
+}
+
+#[test]
+fn a_checkout_without_the_pull_request_is_refused() {
+    let repo = clone(&[]);
+    // The default branch is ahead of `origin/trunk`, which the pull request targets.
+    repo.git(&["checkout", "-qb", "default", "origin/trunk"]);
+    repo.write("README.md", "not in the pull request");
+    let default = repo.commit();
+    let run = |event: &str, checkout: &str, args: &[&str]| {
+        repo.git(&["checkout", "-q", checkout]);
+        let command = review_command(&repo)
+            .args(args)
+            .env("GITHUB_EVENT_NAME", event)
+            .env("GITHUB_SHA", default.trim())
+            .env("GITHUB_BASE_REF", "trunk");
+        finish(command)
+    };
+    repo.write("report.md", "an untracked file is not the change");
+    for (event, checkout, args) in [
+        ("pull_request", "origin/trunk", &["--allow-unproven"][..]),
+        (
+            "pull_request_target",
+            "origin/trunk",
+            &["--base", "origin/trunk"],
+        ),
+        ("pull_request_target", "default", &[]),
+        ("pull_request_target", "default", &["--rev", "HEAD"]),
+    ] {
+        let (status, text) = run(event, checkout, args);
+        assert_eq!(status, 2, "{checkout} {args:?}: {text}");
+        assert_has(&text, "has checked out the target branch");
+    }
+    for (checkout, args) in [("topic", &[][..]), ("default", &["--rev", "topic"])] {
+        let (status, text) = run("pull_request_target", checkout, args);
+        assert!(status == 1 && text.starts_with(DELETES), "{text}");
+    }
+    repo.git(&["cherry-pick", "--no-commit", "topic"]);
+    let (status, text) = run("pull_request_target", "default", &[]);
+    assert!(status == 1 && text.starts_with(DELETES), "{text}");
 }
