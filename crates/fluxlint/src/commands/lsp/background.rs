@@ -11,7 +11,7 @@ use lsp_types::{
     WorkDoneProgressCreateParams, WorkDoneProgressEnd, WorkDoneProgressReport,
 };
 
-use super::client::Feature;
+use super::client::{Client, Feature};
 use super::lock;
 use super::repository::Root;
 use super::session::Session;
@@ -71,7 +71,16 @@ pub fn unevaluated_policies(analysis: &Analysis) -> impl Iterator<Item = &str> {
 struct Report {
     session: Arc<Session>,
     title: &'static str,
-    token: Mutex<Option<ProgressToken>>,
+    token: ProgressToken,
+    state: Arc<Mutex<State>>,
+}
+
+enum State {
+    Idle,
+    /// The editor has not accepted the token, so it must not be used. Has the latest message.
+    Requested(Option<String>),
+    Begun,
+    Ended,
 }
 
 impl Report {
@@ -79,41 +88,62 @@ impl Report {
         Report {
             session: session.clone(),
             title,
-            token: Mutex::default(),
+            token: ProgressToken::String(format!("fluxlint-{}", session.client.new_id())),
+            state: Arc::new(Mutex::new(State::Idle)),
         }
     }
 
     fn update(&self, message: Option<String>) {
-        let (client, mut slot) = (&self.session.client, lock(&self.token));
-        if let Some(token) = &*slot {
-            let report = WorkDoneProgressReport {
-                message,
-                ..Default::default()
-            };
-            self.send(token.clone(), WorkDoneProgress::Report(report));
-        } else if client.supports(Feature::Progress) {
-            let token = ProgressToken::String(format!("fluxlint-{}", client.new_id()));
-            let begin = WorkDoneProgressBegin {
-                title: self.title.into(),
-                message,
-                ..Default::default()
-            };
-            *slot = Some(token.clone());
-            client.request::<WorkDoneProgressCreate>(WorkDoneProgressCreateParams {
-                token: token.clone(),
-            });
-            self.send(token, WorkDoneProgress::Begin(begin));
+        let (client, mut state) = (&self.session.client, lock(&self.state));
+        match &mut *state {
+            State::Idle if client.supports(Feature::Progress) => {
+                *state = State::Requested(message);
+                self.request_token();
+            }
+            State::Requested(latest) => *latest = message,
+            State::Begun => {
+                let report = WorkDoneProgressReport {
+                    message,
+                    ..Default::default()
+                };
+                send(client, &self.token, WorkDoneProgress::Report(report));
+            }
+            State::Idle | State::Ended => {}
         }
+    }
+
+    fn request_token(&self) {
+        let (title, token, state) = (self.title, self.token.clone(), self.state.clone());
+        let params = WorkDoneProgressCreateParams {
+            token: token.clone(),
+        };
+        let begin = move |client: &Client| {
+            let mut state = lock(&state);
+            if let State::Requested(message) = &mut *state {
+                let begin = WorkDoneProgressBegin {
+                    title: title.into(),
+                    message: message.take(),
+                    ..Default::default()
+                };
+                send(client, &token, WorkDoneProgress::Begin(begin));
+                *state = State::Begun;
+            }
+        };
+        self.session
+            .client
+            .request_then::<WorkDoneProgressCreate>(params, begin);
     }
 
     fn end(&self) {
-        if let Some(token) = lock(&self.token).take() {
-            self.send(token, WorkDoneProgress::End(WorkDoneProgressEnd::default()));
+        let mut state = lock(&self.state);
+        if let State::Begun = std::mem::replace(&mut *state, State::Ended) {
+            let end = WorkDoneProgress::End(WorkDoneProgressEnd::default());
+            send(&self.session.client, &self.token, end);
         }
     }
+}
 
-    fn send(&self, token: ProgressToken, progress: WorkDoneProgress) {
-        let value = ProgressParamsValue::WorkDone(progress);
-        (self.session.client).notify::<Progress>(ProgressParams { token, value });
-    }
+fn send(client: &Client, token: &ProgressToken, progress: WorkDoneProgress) {
+    let (token, value) = (token.clone(), ProgressParamsValue::WorkDone(progress));
+    client.notify::<Progress>(ProgressParams { token, value });
 }

@@ -1,12 +1,16 @@
 //! The editor: its capabilities, and the messages that the server sends to it.
 
+use std::collections::HashMap;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicI32, Ordering};
 
+use lsp_server::{RequestId, Response};
 use lsp_types::notification::{LogMessage, Notification};
 use lsp_types::request::Request;
 use lsp_types::{LogMessageParams, MessageType};
 use serde_json::Value;
 
+use super::lock;
 use super::text::Encoding;
 use super::transport::Output;
 
@@ -23,12 +27,15 @@ pub enum Feature {
     Watchers,
 }
 
+type OnSuccess = Box<dyn FnOnce(&Client) + Send>;
+
 pub struct Client {
     pub encoding: Encoding,
     /// Untyped, so that one unknown value does not prevent the start.
     capabilities: Value,
     output: Output,
     next_id: AtomicI32,
+    unanswered: Mutex<HashMap<RequestId, OnSuccess>>,
 }
 
 impl Client {
@@ -40,6 +47,7 @@ impl Client {
             capabilities,
             output,
             next_id: AtomicI32::new(1),
+            unanswered: Mutex::default(),
         }
     }
 
@@ -72,6 +80,28 @@ impl Client {
     pub fn request<R: Request>(&self, params: R::Params) {
         let request = lsp_server::Request::new(self.new_id().into(), R::METHOD.into(), params);
         self.output.send(request);
+    }
+
+    /// Sends a request, and calls `on_success` if the editor answers it without an error.
+    pub fn request_then<R: Request>(
+        &self,
+        params: R::Params,
+        on_success: impl FnOnce(&Client) + Send + 'static,
+    ) {
+        let id = RequestId::from(self.new_id());
+        lock(&self.unanswered).insert(id.clone(), Box::new(on_success));
+        self.output
+            .send(lsp_server::Request::new(id, R::METHOD.into(), params));
+    }
+
+    /// Handles the editor's response to a request.
+    pub fn receive(&self, response: &Response) {
+        let on_success = lock(&self.unanswered).remove(&response.id);
+        if let Some(on_success) = on_success
+            && response.response_result.is_ok()
+        {
+            on_success(self);
+        }
     }
 
     /// Returns a number that identifies a request or a progress report.

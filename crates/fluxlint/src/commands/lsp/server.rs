@@ -47,7 +47,11 @@ pub fn run(args: &LspArgs, input: &mut impl BufRead, output: &Output) -> Result<
     while let Some(incoming) = transport::read(input) {
         match incoming {
             Err((code, reason)) => output.reject(code, &reason),
-            Ok(Message::Response(_)) => {}
+            Ok(Message::Response(response)) => {
+                if let Some(server) = &server {
+                    server.session.client.receive(&response);
+                }
+            }
             Ok(Message::Notification(message)) if message.method == Exit::METHOD => break,
             Ok(Message::Notification(message)) => {
                 if let Some(server) = &mut server {

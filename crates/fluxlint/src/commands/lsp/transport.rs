@@ -26,21 +26,51 @@ pub fn read(input: &mut impl BufRead) -> Option<Incoming> {
     let mut bytes = Vec::new();
     body.read_to_end(&mut bytes).ok()?;
     // Neovim sends the bytes of a binary buffer unchanged.
-    Some(
-        match serde_json::from_str(&String::from_utf8_lossy(&bytes)) {
-            Ok(mut value) => {
-                super::uri::repair_all(&mut value);
-                serde_json::from_value(value).map_err(|_| {
-                    let reason = "the message is not a request, a response or a notification";
-                    (ErrorCode::InvalidRequest, reason.into())
-                })
+    Some(match parse(&String::from_utf8_lossy(&bytes)) {
+        Ok(mut value) => {
+            super::uri::repair_all(&mut value);
+            serde_json::from_value(value).map_err(|_| {
+                let reason = "the message is not a request, a response or a notification";
+                (ErrorCode::InvalidRequest, reason.into())
+            })
+        }
+        Err(cause) => Err((
+            ErrorCode::ParseError,
+            format!("the message is not valid JSON: {cause}"),
+        )),
+    })
+}
+
+fn parse(json: &str) -> serde_json::Result<Value> {
+    serde_json::from_str(json).or_else(|_| serde_json::from_str(&replace_lone_surrogates(json)))
+}
+
+/// Replaces each escaped half of a surrogate pair, which an editor's buffer can contain, with
+/// U+FFFD. That has the same length in UTF-16, so later edits of the buffer still apply.
+fn replace_lone_surrogates(json: &str) -> String {
+    const ESCAPE_LEN: usize = r"\u0000".len();
+    let unit = |text: &str| u16::from_str_radix(text.strip_prefix(r"\u")?.get(..4)?, 16).ok();
+    let (mut repaired, mut rest) = (String::with_capacity(json.len()), json);
+    while let Some(at) = rest.find('\\') {
+        let (before, escape) = rest.split_at(at);
+        repaired.push_str(before);
+        let after = escape.get(ESCAPE_LEN..).unwrap_or_default();
+        let length = match (unit(escape), unit(after)) {
+            (Some(0xD800..=0xDBFF), Some(0xDC00..=0xDFFF)) => 2 * ESCAPE_LEN,
+            (Some(0xD800..=0xDFFF), _) => {
+                repaired.push(char::REPLACEMENT_CHARACTER);
+                rest = after;
+                continue;
             }
-            Err(cause) => Err((
-                ErrorCode::ParseError,
-                format!("the message is not valid JSON: {cause}"),
-            )),
-        },
-    )
+            // An escaped backslash does not start another escape.
+            _ if escape.starts_with(r"\\") => 2,
+            _ => 1,
+        };
+        let (kept, later) = escape.split_at(length);
+        repaired.push_str(kept);
+        rest = later;
+    }
+    repaired + rest
 }
 
 /// Returns the length of the next body, and skips anything before its headers.

@@ -136,6 +136,10 @@ impl Editor {
             let diagnostics = params["diagnostics"].as_array().unwrap().clone();
             (self.shown).insert(params["uri"].as_str().unwrap().into(), diagnostics);
         }
+        if message["method"] == "window/workDoneProgress/create" {
+            let response = json!({"jsonrpc": "2.0", "id": message["id"], "result": null});
+            self.send_bytes(response.to_string().as_bytes());
+        }
         if message["method"].is_string() {
             self.received.push(message.clone());
         }

@@ -53,6 +53,23 @@ fn malformed_messages_are_rejected() {
 }
 
 #[test]
+fn an_edit_with_half_a_surrogate_pair_is_applied() {
+    let repo = repository();
+    let mut editor = Editor::start(repo.path());
+    editor.open("cluster/settings.yaml");
+    let params = json!({
+        "textDocument": {"uri": editor.uri("cluster/settings.yaml"), "version": 100},
+        "contentChanges": [{"text": format!("{}# HALVES\n", without_key())}],
+    });
+    let message = json!({"jsonrpc": "2.0", "method": "textDocument/didChange", "params": params});
+    let message = message
+        .to_string()
+        .replace("HALVES", r"\ud83d \ude00 \ud83d\ude00 \\ud83d");
+    editor.send_bytes(message.as_bytes());
+    assert_eq!(editor.settle(), [MISSING_KEY]);
+}
+
+#[test]
 fn binary_and_oversized_buffers_are_not_analysed() {
     let repo = repository();
     let mut editor = Editor::start(repo.path());
