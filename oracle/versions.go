@@ -13,6 +13,9 @@ func versions() (answer, error) {
 	}
 	modules := map[string]string{"go": info.GoVersion}
 	for _, dep := range info.Deps {
+		if dep.Replace != nil {
+			dep = dep.Replace
+		}
 		modules[dep.Path] = dep.Version
 	}
 	return answer{Output: modules}, nil

@@ -25,8 +25,8 @@ const WIDTH: usize = 8;
 pub fn run(args: Args) -> Result<(), String> {
     args.done()?;
     let output = Command::new("go")
-        .args(["run", "./unicode"])
-        .current_dir(paths::root().join("oracle"))
+        .args(["run", "."])
+        .current_dir(paths::root().join("oracle/unicode"))
         .output()
         .map_err(|e| format!("cannot run `go`: {e}"))?;
     if !output.status.success() {

@@ -94,14 +94,14 @@ impl Sides {
 
     /// Renders a chart natively and with upstream.
     ///
-    /// Skips schema validation if a schema has a remote reference, which neither side can
-    /// fetch.
+    /// Skips schema validation if a schema has a remote reference. Helm rejects that, while the
+    /// native renderer leaves the decision to its caller, because earlier versions fetch it.
     pub fn both(&self, subject: &Subject) -> (Outcome, Outcome) {
         let upstream = self.upstream(subject, false);
         if !upstream
             .error
             .as_ref()
-            .is_some_and(|e| e.contains("HTTP request failed"))
+            .is_some_and(|e| e.contains("$ref resolution is not supported: http"))
         {
             return (self.native(subject, false), upstream);
         }

@@ -23,7 +23,7 @@ use record::{Recorded, Recorder};
 /// writes differences to `diff-release.txt` in the target directory.
 pub fn command(args: Args) -> Result<(), String> {
     let words = args.rest()?;
-    let pool = Pool::helm()?;
+    let pool = Pool::helm_controller()?;
     let placeholders = Placeholders::native();
     let path = paths::target().join("diff-release.txt");
     let mut listing = String::new();

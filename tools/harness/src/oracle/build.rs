@@ -21,6 +21,11 @@ pub fn build_helm() -> Result<PathBuf, String> {
     build_at("oracle/helm", "helmoracle")
 }
 
+/// Builds `oracle/helm/controller/` and returns the path of the executable.
+pub fn build_helm_controller() -> Result<PathBuf, String> {
+    build_at("oracle/helm/controller", "releaseoracle")
+}
+
 fn build_at(dir: &str, name: &str) -> Result<PathBuf, String> {
     let program = paths::target().join("oracle").join(name);
     let mut child = Command::new("go")

@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use super::{Response, build, build_helm};
+use super::{Response, build, build_helm, build_helm_controller};
 use crate::parallel;
 
 /// A running oracle process.
@@ -78,20 +78,25 @@ pub struct Pool {
 impl Pool {
     /// Builds the oracle and creates an empty pool.
     pub fn new() -> Result<Self, String> {
-        Ok(Pool {
-            program: build()?,
-            env: Vec::new(),
-            idle: Mutex::default(),
-        })
+        build().map(Pool::of)
     }
 
     /// Builds the Helm oracle and creates an empty pool.
     pub fn helm() -> Result<Self, String> {
-        Ok(Pool {
-            program: build_helm()?,
+        build_helm().map(Pool::of)
+    }
+
+    /// Builds the oracle with helm-controller and creates an empty pool.
+    pub fn helm_controller() -> Result<Self, String> {
+        build_helm_controller().map(Pool::of)
+    }
+
+    fn of(program: PathBuf) -> Self {
+        Pool {
+            program,
             env: Vec::new(),
             idle: Mutex::default(),
-        })
+        }
     }
 
     /// Sets an environment variable for the pool's processes.

@@ -4,6 +4,6 @@ mod build;
 mod client;
 mod response;
 
-pub use build::{build, build_helm};
+pub use build::{build, build_helm, build_helm_controller};
 pub use client::{Oracle, Pool};
 pub use response::Response;
