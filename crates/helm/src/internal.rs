@@ -32,6 +32,9 @@ pub struct Reads {
     /// The calls of the last render that may produce or transform random values. They are
     /// recorded only if this is set, and each random value is then a distinct marker.
     pub calls: Option<Vec<Call>>,
+    /// The URLs that the validated schemas refer to. Helm 4.3.3 rejects such a schema, and earlier
+    /// versions fetch the URL.
+    pub remote_schemas: BTreeSet<String>,
 }
 
 /// Like [`Package::render`], and adds to `reads` even if the render fails.

@@ -165,40 +165,20 @@ impl Documents {
 
 /// Returns the non-empty documents in `text`.
 ///
-/// Helm splits wherever a line starts with `---`, regardless of the rest of the line, and trims
-/// the surrounding whitespace. A separator directly after another is not recognised.
+/// Helm splits wherever a line starts with `---`, regardless of the rest of the line. A document
+/// loses its leading whitespace, but not the trailing one, which may belong to a block scalar.
 pub fn split(text: &str) -> Vec<&str> {
     let text = text.trim_start();
-    let bytes = text.as_bytes();
-    let is_space = |at: usize| {
-        let byte = bytes.get(at);
-        byte.is_some_and(|byte| matches!(byte, b' ' | b'\t' | b'\n' | b'\r' | 0x0c))
-    };
+    let mut rest = text.strip_prefix("---").unwrap_or(text);
     let mut parts = Vec::new();
-    let mut begin = 0;
-    let tail = |mut at: usize| {
-        while is_space(at) {
-            at += 1;
-        }
-        at
-    };
-    if text.starts_with("---") {
-        begin = tail(3);
+    while let Some(newline) = rest.find("\n---") {
+        let (part, separated) = rest.split_at(newline + 1);
+        parts.push(part.trim_start());
+        rest = separated.strip_prefix("---").unwrap_or_default();
     }
-    let mut from = begin;
-    while let Some(found) = text.get(from..).and_then(|rest| rest.find("\n---")) {
-        let mark = from + found;
-        let mut end = mark;
-        while end > from && is_space(end - 1) {
-            end -= 1;
-        }
-        parts.push(text.get(begin..end).unwrap_or_default());
-        begin = tail(mark + 4);
-        from = begin;
-    }
-    parts.push(text.get(begin..).unwrap_or_default());
-    let parts = parts.into_iter().map(str::trim_start);
-    parts.filter(|part| !part.is_empty()).collect()
+    parts.push(rest.trim_start());
+    parts.retain(|part| !part.is_empty());
+    parts
 }
 
 /// The header fields that Helm reads from a document.
@@ -403,12 +383,15 @@ mod tests {
 
     #[test]
     fn separators_are_lenient() {
-        assert_eq!(split("a: 1\n---\nb: 1\n"), ["a: 1", "b: 1\n"]);
-        assert_eq!(split("\n\n---   \n\na: 1  \n \n---b: 1"), ["a: 1", "b: 1"]);
-        assert_eq!(split("---\n---\na: 1\n"), ["---\na: 1\n"]);
+        assert_eq!(split("a: 1\n---\nb: 1\n"), ["a: 1\n", "b: 1\n"]);
+        assert_eq!(
+            split("\n\n---   \n\na: 1  \n \n---b: 1"),
+            ["a: 1  \n \n", "b: 1"]
+        );
+        assert_eq!(split("---\n---\na: 1\n"), ["a: 1\n"]);
         assert_eq!(split("a: |\n  ---\nb: 1"), ["a: |\n  ---\nb: 1"]);
         assert_eq!(split(" \n---\n"), Vec::<&str>::new());
-        assert_eq!(split("a\n------\nb"), ["a", "---\nb"]);
+        assert_eq!(split("a\n------\nb"), ["a\n", "---\nb"]);
     }
 
     #[test]

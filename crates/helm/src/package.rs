@@ -257,6 +257,7 @@ impl Package {
         let mut unjudged = Vec::new();
         if !request.skip_schema {
             let schemas = enabled.schemas.get_or_init(|| Schemas::new(&chart));
+            schemas.remote_references(&mut reads.remote_schemas);
             unjudged = schemas.check(&values).map_err(Error::schema_violation)?;
         }
         let capabilities = TrackedCapabilities::new(request.capabilities);

@@ -48,7 +48,7 @@ impl Default for Capabilities {
         Capabilities {
             kube_version: version.to_owned(),
             api_versions: lines.map(str::to_owned).collect(),
-            helm_version: "v4.2.1".to_owned(),
+            helm_version: "v4.3.3".to_owned(),
         }
     }
 }
@@ -175,8 +175,8 @@ impl Capabilities {
                 Value::from(self.helm_version.as_str()),
                 Value::from(""),
                 Value::from(""),
-                Value::from("go1.26"),
-                Value::from("v1.36"),
+                Value::from("go1.27"),
+                Value::from("v1.37"),
             ],
             text: None,
             methods: &[],

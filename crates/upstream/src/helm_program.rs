@@ -108,7 +108,9 @@ fn by_template(stdout: &str) -> BTreeMap<String, String> {
         let text = by_template.entry(path.to_owned()).or_default();
         text.push_str("---\n");
         text.push_str(document);
-        text.push('\n');
+        if !document.ends_with('\n') {
+            text.push('\n');
+        }
     }
     by_template
 }
@@ -123,7 +125,7 @@ mod tests {
         let by_template = by_template(stdout);
         assert_eq!(
             by_template["c/templates/a.yaml"],
-            "---\nkind: A\n---\nkind: C\n\n"
+            "---\nkind: A\n---\nkind: C\n"
         );
         assert_eq!(by_template.len(), 2);
     }

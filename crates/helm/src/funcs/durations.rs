@@ -1,4 +1,4 @@
-//! The duration functions that Helm added after 4.2. Except for `mustToDuration`, they treat
+//! The duration functions that Helm 4.3 added. Except for `mustToDuration`, they treat
 //! invalid input as zero.
 
 use gostd::strconv::{parse_float, quote};

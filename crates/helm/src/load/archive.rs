@@ -56,16 +56,17 @@ impl Loader {
         }
         let archive = self.limits.archive.min(self.bytes);
         // Allow for tar headers.
-        let stream = archive.saturating_add(archive / 2).saturating_add(1 << 20);
+        let headers = (self.entries as u64).saturating_mul(2 << 10);
+        let stream = archive.saturating_add(headers).saturating_add(1 << 20);
         let mut tar = tar::Archive::new(MultiGzDecoder::new(bytes).take(stream));
         let mut left = archive;
         let mut files = Vec::new();
-        for (count, entry) in tar.entries().map_err(archive_error)?.enumerate() {
+        for entry in tar.entries().map_err(archive_error)? {
             let mut entry = entry.map_err(archive_error)?;
-            if count >= self.limits.entries {
+            self.entries = self.entries.checked_sub(1).ok_or_else(|| {
                 let max = self.limits.entries;
-                return Err(archive_error(format!("more than {max} entries")));
-            }
+                archive_error(format!("chart contains more than {max} tar entries"))
+            })?;
             let kind = entry.header().entry_type();
             let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
             let skipped = [
@@ -78,22 +79,13 @@ impl Loader {
             }
             let path = inside(&name)?;
             let size = entry.size();
-            let too_large = || {
-                let max = self.limits.archive;
-                archive_error(format!(
-                    "decompressed chart is larger than the maximum size {max}"
-                ))
-            };
             if size > left {
-                return Err(
-                    match left < self.limits.archive && archive < self.limits.archive {
-                        true => archive_error(format!(
-                            "nested charts unpack to more than {} bytes",
-                            self.limits.total
-                        )),
-                        false => too_large(),
-                    },
-                );
+                let max = if archive < self.limits.archive {
+                    self.limits.total
+                } else {
+                    archive
+                };
+                return Err(archive_error(super::too_large(max)));
             }
             if size > self.limits.file {
                 return Err(archive_error(format!(
@@ -102,12 +94,10 @@ impl Loader {
                     self.limits.file
                 )));
             }
-            let mut data = Vec::with_capacity(usize::try_from(size).unwrap_or(0));
+            // The header may overstate the size.
+            let mut data = Vec::with_capacity(usize::try_from(size.min(8 << 20)).unwrap_or(0));
             entry.read_to_end(&mut data).map_err(archive_error)?;
             left = left.saturating_sub(data.len() as u64);
-            if left == 0 {
-                return Err(too_large());
-            }
             data.drain(..data.len() - super::plain(&data).len());
             files.push(File { name: path, data });
         }

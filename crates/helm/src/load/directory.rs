@@ -1,6 +1,5 @@
 //! Unpacked charts.
 
-use gostd::strconv::quote;
 use vfs::{Kind, Tree};
 
 use super::Limits;
@@ -45,18 +44,9 @@ pub(super) fn files(tree: &Tree, path: &str, limits: Limits) -> Result<Vec<File>
         let data = tree
             .read(&format!("{prefix}{name}"))
             .map_err(|e| format!("error reading {name}: {e}"))?;
-        let size = data.len() as u64;
-        if size > limits.file {
-            let base = name.rsplit('/').next().unwrap_or_default();
-            return Err(format!(
-                "chart file {} is larger than the maximum file size {}",
-                quote(base.as_bytes()),
-                limits.file
-            ));
-        }
         left = left
-            .checked_sub(size)
-            .ok_or_else(|| format!("the chart has more than {} bytes", limits.total))?;
+            .checked_sub(data.len() as u64)
+            .ok_or_else(|| format!("error reading {name}: {}", super::too_large(limits.total)))?;
         files.push(File {
             name,
             data: super::plain(&data).to_vec(),

@@ -21,31 +21,30 @@ use crate::data::Data;
 /// Resource limits for a chart and its subcharts.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Bytes of one file; Helm's own limit.
+    /// Bytes of one file; Helm limits only the total.
     pub file: u64,
-    /// Bytes of one unpacked archive; Helm's own limit.
+    /// Bytes of one unpacked archive; Helm limits only the total.
     pub archive: u64,
-    /// Total bytes, including nested charts; Helm has no limit.
+    /// Total bytes, including nested charts; Helm's own limit.
     pub total: u64,
-    /// Files of a directory, and entries of an archive; Helm has no limit.
+    /// Files of a directory, and entries of all archives; Helm limits only the latter.
     pub entries: usize,
     /// Number of charts; Helm has no limit.
     pub charts: usize,
-    /// Nesting depth of subcharts; Helm has no limit.
+    /// Nesting depth of subcharts; Helm's own limit.
     pub depth: usize,
 }
 
-/// 5 MiB per file, 100 MiB per archive, 512 MiB in total, 100,000 entries, 1,000 charts and 32
-/// levels.
+/// 300 MiB, 50,000 entries, 1,000 charts and 30 levels.
 impl Default for Limits {
     fn default() -> Self {
         Limits {
-            file: 5 << 20,
-            archive: 100 << 20,
-            total: 512 << 20,
-            entries: 100_000,
+            file: 300 << 20,
+            archive: 300 << 20,
+            total: 300 << 20,
+            entries: 50_000,
             charts: 1000,
-            depth: 32,
+            depth: 30,
         }
     }
 }
@@ -97,7 +96,10 @@ pub fn directory(tree: &Tree, path: &str) -> Result<Chart, String> {
         .map_err(|e| format!("unable to detect chart at {e}"))?;
     supported(&found)?;
     let files = directory::files(tree, path, limits)?;
-    Loader::new(limits).chart(files, 0)
+    let mut loader = Loader::new(limits);
+    let size: u64 = files.iter().map(|file| file.data.len() as u64).sum();
+    loader.bytes = loader.bytes.saturating_sub(size);
+    loader.chart(files, 0)
 }
 
 /// Parses a values file. Later documents override earlier ones.
@@ -131,6 +133,11 @@ fn supported(chart_yaml: &[u8]) -> Result<(), String> {
     }
 }
 
+/// Returns Helm's message for a chart that has more than `max` bytes.
+fn too_large(max: u64) -> String {
+    format!("chart exceeds maximum decompressed size of {max} bytes")
+}
+
 /// Strips a byte order mark.
 fn plain(data: &[u8]) -> &[u8] {
     data.strip_prefix(b"\xef\xbb\xbf").unwrap_or(data)
@@ -141,6 +148,8 @@ struct Loader {
     limits: Limits,
     /// The remaining byte budget for unpacked archives.
     bytes: u64,
+    /// The remaining number of archive entries.
+    entries: usize,
     /// The remaining number of charts.
     charts: usize,
 }
@@ -150,6 +159,7 @@ impl Loader {
         Loader {
             limits,
             bytes: limits.total,
+            entries: limits.entries,
             charts: limits.charts,
         }
     }
@@ -157,7 +167,12 @@ impl Loader {
     fn chart(&mut self, files: Vec<File>, depth: usize) -> Result<Chart, String> {
         self.charts = match self.charts.checked_sub(1) {
             Some(left) if depth <= self.limits.depth => left,
-            Some(_) => return Err(format!("charts nest deeper than {}", self.limits.depth)),
+            Some(_) => {
+                let max = self.limits.depth;
+                return Err(format!(
+                    "chart dependency depth exceeds the maximum of {max}"
+                ));
+            }
             None => return Err(format!("more than {} charts", self.limits.charts)),
         };
         let mut parts = Parts::default();

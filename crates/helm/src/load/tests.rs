@@ -259,13 +259,13 @@ fn limits_are_enforced() {
     );
     assert_eq!(
         refused(&[("a/x", &zeros[1..]), ("a/y", &zeros[1..])], limits),
-        "unable to load chart archive: decompressed chart is larger than the maximum size 1500"
+        "unable to load chart archive: chart exceeds maximum decompressed size of 1500 bytes"
     );
     let entries = Limits {
         entries: 1,
         ..Limits::default()
     };
-    assert!(refused(&[("a/x", b""), ("a/y", b"")], entries).ends_with("more than 1 entries"));
+    assert!(refused(&[("a/x", b""), ("a/y", b"")], entries).ends_with("more than 1 tar entries"));
     let deep = (0..40).map(|depth| {
         let name = format!("{}Chart.yaml", "charts/a/".repeat(depth));
         file(&name, CHART)
@@ -273,8 +273,40 @@ fn limits_are_enforced() {
     assert!(
         files(deep.collect())
             .unwrap_err()
-            .ends_with("charts nest deeper than 32")
+            .ends_with("chart dependency depth exceeds the maximum of 30")
     );
+}
+
+#[test]
+fn limits_cover_a_chart_with_its_subcharts() {
+    let large = vec![b'#'; 6 << 20];
+    let inner = archived(&[("b/Chart.yaml", CHART.as_bytes()), ("b/x", &large)]);
+    let outer = archived(&[
+        ("a/Chart.yaml", CHART.as_bytes()),
+        ("a/x", &large),
+        ("a/charts/b.tgz", &inner),
+    ]);
+    assert!(archive(&outer).is_ok());
+    let defaults = Limits::default();
+    for (limits, message) in [
+        (
+            Limits {
+                total: 10 << 20,
+                ..defaults
+            },
+            "size of 10485760 bytes",
+        ),
+        (
+            Limits {
+                entries: 4,
+                ..defaults
+            },
+            "more than 4 tar entries",
+        ),
+    ] {
+        let error = archive_within(&outer, limits).unwrap_err();
+        assert!(error.ends_with(message), "{error}");
+    }
 }
 
 #[test]

@@ -231,16 +231,15 @@ impl<'n> Compiler<'n> {
                     });
                     Ok(id)
                 }
-                Some("http" | "https") => Err(Problem::Skipped(format!(
-                    "it refers to {address}, which is not fetched"
-                ))),
-                Some("file") => {
-                    let path = address.strip_prefix("file://").unwrap_or_default();
-                    Err(Problem::Rejected(format!(
-                        "failing loading {}: open {path}: no such file or directory",
-                        quote(address.as_bytes())
-                    )))
+                // Helm has its own copies of the metaschemas.
+                Some("http" | "https") if address.contains("://json-schema.org/") => {
+                    Err(Problem::Skipped(super::not_fetched(&address)))
                 }
+                Some("http" | "https") => Err(Problem::Remote(address)),
+                Some("file") => Err(Problem::Rejected(format!(
+                    "failing loading {}: external schema $ref resolution is not supported: {address}",
+                    quote(address.as_bytes())
+                ))),
                 _ => Err(Problem::Rejected(format!(
                     "failing loading {0}: no URLLoader registered for {0}",
                     quote(address.as_bytes())

@@ -231,16 +231,16 @@ fn email(text: &str) -> Checked {
     if local.len() > 64 {
         return violation("local part more than 64 characters long");
     }
-    match local.strip_prefix('"') {
-        Some(quoted) if local.len() > 1 => {
-            // The last character counts as a quote, whatever it is.
-            let mut inner = quoted.chars();
-            inner.next_back();
-            if inner.any(|c| matches!(c, '\\' | '"')) {
+    match local
+        .strip_prefix('"')
+        .and_then(|rest| rest.strip_suffix('"'))
+    {
+        Some(quoted) => {
+            if quoted.contains(['\\', '"']) {
                 return violation("backslash and quote are not allowed within quoted local part");
             }
         }
-        _ => local_part(local)?,
+        None => local_part(local)?,
     }
     if let Some(address) = domain.strip_prefix('[').and_then(|d| d.strip_suffix(']')) {
         return match address.strip_prefix("IPv6:") {

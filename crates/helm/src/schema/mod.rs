@@ -13,6 +13,8 @@ mod rule;
 mod validate;
 mod violation;
 
+use std::collections::BTreeSet;
+
 use gotmpl::value::Map;
 
 use crate::chart::Chart;
@@ -27,6 +29,12 @@ enum Problem {
     Rejected(String),
     /// Validation was skipped for this reason.
     Skipped(String),
+    /// Validation was skipped, because the schema refers to this URL.
+    Remote(String),
+}
+
+fn not_fetched(address: &str) -> String {
+    format!("it refers to {address}, which is not fetched")
 }
 
 /// The compiled schemas of a chart and its subcharts.
@@ -77,12 +85,22 @@ impl Schemas {
         }
     }
 
+    /// Adds the first URL that each schema refers to.
+    pub(crate) fn remote_references(&self, found: &mut BTreeSet<String>) {
+        if let Some(Err(Problem::Remote(address))) = &self.own {
+            found.insert(address.clone());
+        }
+        for subchart in &self.below {
+            subchart.remote_references(found);
+        }
+    }
+
     /// See [`crate::internal::violations`].
     pub(crate) fn violations(&self, values: &Data, is_open: bool) -> Option<Vec<ValueViolation>> {
         let mut found = match &self.own {
             Some(Ok(rules)) => rules.certain_violation(values, is_open).map(leaves::leaves),
             Some(Err(Problem::Rejected(_))) => return None,
-            None | Some(Err(Problem::Skipped(_))) => None,
+            None | Some(Err(Problem::Skipped(_) | Problem::Remote(_))) => None,
         }
         .unwrap_or_default();
         for one in &self.below {
@@ -102,15 +120,19 @@ impl Schemas {
             Some(Ok(rules)) => rules.validate(values),
             Some(Err(problem)) => Err(problem.clone()),
         };
+        let skipped = |why: &str| {
+            format!(
+                "values.schema.json of chart {} was not checked: {why}",
+                self.name
+            )
+        };
         match evaluated {
             Ok(()) => {}
             Err(Problem::Rejected(message)) => {
                 rejected.push_str(&format!("{}:\n{message}", self.name));
             }
-            Err(Problem::Skipped(why)) => warnings.push(format!(
-                "values.schema.json of chart {} was not checked: {why}",
-                self.name
-            )),
+            Err(Problem::Skipped(why)) => warnings.push(skipped(&why)),
+            Err(Problem::Remote(address)) => warnings.push(skipped(&not_fetched(&address))),
         }
         for one in &self.below {
             let found = match values.get(&one.name) {
@@ -145,6 +167,7 @@ pub fn check_single(schema: &[u8], values: &Data) -> Result<Option<String>, Stri
     match evaluated {
         Ok(()) => Ok(None),
         Err(Problem::Skipped(why)) => Ok(Some(why)),
+        Err(Problem::Remote(address)) => Ok(Some(not_fetched(&address))),
         Err(Problem::Rejected(message)) => Err(message),
     }
 }

@@ -67,6 +67,14 @@ fn patterns_use_go_syntax() {
 }
 
 #[test]
+fn violations_have_the_location_in_the_whole_document() {
+    let tuple = r#"{"prefixItems":[true],"items":{"type":"string"}}"#;
+    assert!(violation(tuple, "[1, 2]").contains("at '/1'"));
+    let names = r#"{"properties":{"a":{"propertyNames":{"maxLength":1}}}}"#;
+    assert!(violation(names, r#"{"a": {"bc": 1}}"#).contains("at '/a': invalid propertyName"));
+}
+
+#[test]
 fn remote_references_skip_validation() {
     let why = validate(r##"{"$ref":"https://e.com/x.json#/a"}"##, "1")
         .unwrap()
@@ -83,7 +91,7 @@ fn remote_references_skip_validation() {
     assert_eq!(validate(r#"{"$ref":"urn:a:b"}"#, "1"), Ok(None));
     assert_eq!(
         violation(r#"{"$ref":"x.json"}"#, "1"),
-        "failing loading \"file:///x.json\": open /x.json: no such file or directory"
+        "failing loading \"file:///x.json\": external schema $ref resolution is not supported: file:///x.json"
     );
     assert!(
         validate(r#"{"$schema":"https://e.com/own"}"#, "1")

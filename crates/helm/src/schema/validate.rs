@@ -426,7 +426,7 @@ impl<'r> Validator<'r> {
             (self.at, self.scope) = (at, scope);
             if let Some(violation) = violation? {
                 let name = single(&String::from_utf8_lossy(key));
-                let whole = Violation::new(&[], format!("invalid propertyName {name}"));
+                let whole = Violation::new(&self.at, format!("invalid propertyName {name}"));
                 found.push(whole.because(violation.parts()));
             }
         }
@@ -476,7 +476,7 @@ impl<'r> Validator<'r> {
         let first: &[Id] = match &rule.items {
             Items::Each(each) => each,
             Items::All(id) => {
-                self.each(*id, items, depth, found)?;
+                self.each(*id, items, 0, depth, found)?;
                 &[]
             }
             Items::Any => &rule.prefix,
@@ -488,7 +488,6 @@ impl<'r> Validator<'r> {
             Items::All(_) => items.len(),
             _ => first.len().min(items.len()),
         };
-        // Indexes of additional items are relative to the end of the tuple.
         let tail = items.get(evaluated..).unwrap_or_default();
         match rule.more_items {
             None | Some(Additional::Allowed) => {}
@@ -497,10 +496,10 @@ impl<'r> Validator<'r> {
                 let message = format!("last {} additionalItem(s) not allowed", count(tail.len()));
                 self.violation(found, message);
             }
-            Some(Additional::Rule(id)) => self.each(id, tail, depth, found)?,
+            Some(Additional::Rule(id)) => self.each(id, items, evaluated, depth, found)?,
         }
         if let Some(id) = rule.rest {
-            self.each(id, tail, depth, found)?;
+            self.each(id, items, evaluated, depth, found)?;
         }
         if let Some(id) = rule.contains {
             self.contains(rule, id, items, depth, pending, found)?;
@@ -512,10 +511,11 @@ impl<'r> Validator<'r> {
         &mut self,
         id: Id,
         items: &[Data],
+        start: usize,
         depth: usize,
         found: &mut Violations,
     ) -> Limited<()> {
-        for (at, item) in items.iter().enumerate() {
+        for (at, item) in items.iter().enumerate().skip(start) {
             found.extend(self.inner(id, item, at.to_string(), depth)?);
         }
         Ok(())

@@ -31,7 +31,7 @@ const FOUND: &[(&str, Result<&str, &str>)] = &[
     ),
     (
         "{{ toJson .Capabilities.HelmVersion }}",
-        Ok("{\"version\":\"v4.2\",\"go_version\":\"go1.26\",\"kube_client_version\":\"v1.36\"}"),
+        Ok("{\"version\":\"v4.2\",\"go_version\":\"go1.27\",\"kube_client_version\":\"v1.37\"}"),
     ),
 ];
 
