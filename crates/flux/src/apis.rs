@@ -13,7 +13,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::memo::Digest;
 
 /// The Helm version embedded in helm-controller.
-const HELM_VERSION: &str = "v4.2.1";
+const HELM_VERSION: &str = "v4.3.3";
 
 /// The APIs of each cluster: the built-in ones and those that any component registers,
 /// regardless of apply order.

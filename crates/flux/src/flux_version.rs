@@ -1,5 +1,7 @@
 //! The Flux version of an entrypoint, and the behaviour that depends on it.
 
+use std::ops::RangeInclusive;
+
 use ecow::{EcoString, eco_format};
 
 /// The newest supported Flux version, which has kustomize-controller 1.10.
@@ -45,6 +47,26 @@ pub(crate) fn post_render_skips_hooks(hints: &FluxHints) -> bool {
     let patch = version.and_then(|version| version.split(['.', '-', '+']).nth(2));
     // A wildcard selects the newest patch release.
     patch.is_some_and(|patch| patch.parse::<u32>().ok().is_none_or(|patch| patch >= 6))
+}
+
+/// Returns the oldest and newest release that a cluster may run, each as major, minor and patch
+/// number. `guessed` has the possible minor releases of Flux 2, in case `hints` specifies none.
+pub(crate) fn possible_releases(
+    hints: &FluxHints,
+    guessed: RangeInclusive<u16>,
+) -> RangeInclusive<[u32; 3]> {
+    let version = hints.version.as_deref().unwrap_or_default();
+    let Some((major, minor)) = parse(version) else {
+        let (oldest, newest) = guessed.into_inner();
+        return [2, oldest.into(), 0]..=[2, newest.into(), u32::MAX];
+    };
+    let (oldest, newest) = match version.split(['.', '-', '+']).nth(2).map(str::parse) {
+        Some(Ok(patch)) => (patch, patch),
+        // A wildcard selects the newest patch release.
+        Some(Err(_)) => (u32::MAX, u32::MAX),
+        None => (0, u32::MAX),
+    };
+    [major, minor, oldest]..=[major, minor, newest]
 }
 
 /// Returns the version to report: the specified one, or [`NEWEST`] if no minor version is

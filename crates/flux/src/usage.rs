@@ -26,6 +26,19 @@ pub(crate) struct Usage {
     pub value_problems: Vec<model::internal::ValueProblem>,
     /// The location of each of `value_problems`.
     pub value_spans: Vec<Span>,
+    /// The inputs that releases of Flux handle differently.
+    pub version_dependent: Vec<VersionDependent>,
+}
+
+/// An input that a change in Flux affects.
+#[derive(Clone)]
+pub(crate) struct VersionDependent {
+    pub change: model::internal::FluxChange,
+    /// The image, expression, file or URL.
+    pub name: EcoString,
+    pub span: Span,
+    /// The failure of the releases before the change.
+    pub earlier_failure: Option<model::Problem>,
 }
 
 /// An object that is built, but not applied.

@@ -174,6 +174,7 @@ rules! {
         "FL-V013" no_effect,
         "FL-V014" mistyped_value,
         "FL-V015" deprecated_field { grouping: Some(&GROUPING) },
+        "FL-V016" version_dependent,
     }
     sources {
         "FL-X001" source_unavailable,

@@ -62,6 +62,44 @@ pub enum IgnoredReason {
         /// Whether it is a key.
         is_key: bool,
     },
+    /// A release of Flux that the cluster may run does not handle the input as intended.
+    #[doc(hidden)]
+    VersionDependent {
+        /// The behaviour that differs between releases.
+        change: FluxChange,
+        /// Whether every release that the cluster may run is affected.
+        is_certain: bool,
+    },
+}
+
+/// A change in how Flux builds a component.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum FluxChange {
+    /// An entry of `spec.images` used to replace that of the kustomization file, and so dropped
+    /// these fields.
+    MergedImages(Vec<EcoString>),
+    /// A substring with a negative length used to fail.
+    NegativeLength,
+    /// A chart's file above 5 MiB used to fail.
+    LargeChartFile,
+    /// A values schema that refers to a URL used to work.
+    RemoteSchema,
+}
+
+impl FluxChange {
+    /// Returns the major, minor and patch number of the first release that may have the change.
+    pub fn release(&self) -> [u32; 3] {
+        match self {
+            // kustomize-controller 1.9.4
+            FluxChange::MergedImages(_) => [2, 9, 3],
+            // kustomize-controller 1.9.5
+            FluxChange::NegativeLength => [2, 9, 5],
+            // Helm 4.3.0
+            FluxChange::LargeChartFile => [2, 10, 0],
+            // Helm 4.3.3. It is not known which patch release of helm-controller first has it.
+            FluxChange::RemoteSchema => [2, 10, 0],
+        }
+    }
 }
 
 /// The reason why an image policy marker has no effect.

@@ -77,7 +77,7 @@ pub mod internal {
         ValuesLayer, all_effective_values, at_target_path, effective_values, merge_mappings,
         merge_values, secret_value,
     };
-    pub use crate::ignored::MarkerFault;
+    pub use crate::ignored::{FluxChange, MarkerFault};
     pub use crate::lease::Lease;
     pub use crate::object::without_hash;
     pub use crate::placeholder::{has_placeholder, is_template_url, may_be_template};

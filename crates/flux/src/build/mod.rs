@@ -1,4 +1,4 @@
-//! Builds a Flux Kustomization like kustomize-controller 1.9, from an artifact to the objects
+//! Builds a Flux Kustomization like kustomize-controller 1.10, from an artifact to the objects
 //! to apply.
 //!
 //! The steps follow the controller: resolve the path in the artifact, find or generate a
@@ -37,6 +37,12 @@ pub trait Env {
     /// as written in the kustomization file.
     fn absence(&self, _address: &str) -> Option<LookupFailure> {
         None
+    }
+    /// Whether an entry of `spec.images` replaces that of the kustomization file, as it did before
+    /// Flux 2.9.3.
+    #[doc(hidden)]
+    fn replaces_images(&self) -> bool {
+        false
     }
 }
 

@@ -73,8 +73,12 @@ impl Builder<'_> {
         let dir = self.directory()?;
         self.usage.root_file = generate::root_file(documents, &dir);
         let generated = generate::generate(documents, &dir, self.request.object);
-        let (kustomization, faults) =
+        let (mut kustomization, faults) =
             generated.map_err(|error| self.fail(error.message, error.span))?;
+        if let Some(spec) = self.request.object.get("spec") {
+            self.usage.version_dependent =
+                generate::merge_images(&mut kustomization, spec, self.env.replaces_images());
+        }
         for fault in faults {
             self.failed = true;
             let lost = self.missing_objects(fault.span);
@@ -469,6 +473,7 @@ impl Builder<'_> {
             let result = substitution.apply(node, &identity);
             run.problems.extend(result.problems);
             run.failed |= result.failed;
+            run.usage.version_dependent.extend(result.version_dependent);
             size += result.node.size();
             scope.resolved.extend(result.uses.resolved);
             scope.undefined.extend(result.uses.undefined);

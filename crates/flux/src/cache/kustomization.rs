@@ -87,7 +87,12 @@ impl CachedBuilder<'_> {
         values: &[ValuesSource],
     ) -> (Built, Usage, Arc<Trace>) {
         let (inputs, input_files) = self.digest(request.key, request.object, values);
-        let key = Digest::of(("build", inputs, request.strict, request.no_remote_bases));
+        let behaviour = [
+            request.strict,
+            request.no_remote_bases,
+            env.replaces_images(),
+        ];
+        let key = Digest::of(("build", inputs, behaviour));
         let sources = Sources {
             inputs: &input_files,
             artifact: Some(documents),

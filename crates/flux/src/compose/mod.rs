@@ -6,6 +6,7 @@
 //! label and annotations that Helm adds at apply time are out of scope.
 
 pub(crate) mod effects;
+mod file_size;
 mod objects;
 mod post_render;
 mod unknown;
@@ -18,6 +19,7 @@ use std::sync::Arc;
 use ecow::{EcoString, eco_format};
 use helm::internal::{Reads, ValueReads, is_schema_violation};
 use helm::{Capabilities, Data, Options, Output};
+use model::internal::FluxChange;
 use model::{ComponentKey, Fault, HelmReleaseSpec, Object, Problem};
 use sha2::{Digest, Sha256};
 use yaml::{Node, SourceMap, Span};
@@ -27,6 +29,7 @@ use crate::apis::ApiQueries;
 use crate::build::Outcome;
 use crate::chart::{ChartRequest, LoadedChart};
 use crate::engine::ChartRender;
+use crate::usage::VersionDependent;
 use crate::values::ValuesSource;
 use effects::Experiment;
 use values::MergedValues;
@@ -78,6 +81,9 @@ pub(crate) enum RenderError {
 
 /// Renders a release. A failed release always reports at least one problem.
 pub(crate) fn compose(request: &Request<'_>) -> Release {
+    if let Err(error) = file_size::check(request) {
+        return from_error(error);
+    }
     let mut merged = match values::merge(request) {
         Ok(merged) => merged,
         Err(values::Error { message, span }) => {
@@ -89,7 +95,20 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
         crate::chart::with_contracts(request.loaded.package.chart(), &merged.values);
     let mut hook_events = Vec::new();
     let result = run(request, &merged, &mut problems, &mut hook_events);
-    let mut reads = request.reads.take().capabilities;
+    let reads = request.reads.take();
+    for url in reads.remote_schemas {
+        request
+            .usage
+            .borrow_mut()
+            .version_dependent
+            .push(VersionDependent {
+                change: FluxChange::RemoteSchema,
+                name: url.into(),
+                span: chart_span(request.object),
+                earlier_failure: None,
+            });
+    }
+    let mut reads = reads.capabilities;
     // A render hook may execute templates that the native render did not reach.
     if request.settings.engine.is_some() {
         reads.api_list |= result.is_err();

@@ -1,5 +1,6 @@
 //! Converts the documents of a rendered chart to objects.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
@@ -45,18 +46,18 @@ pub(super) fn objects(
         Ok::<_, EcoString>(documents)
     };
     let post = PostRender::new(request);
-    let trimmed = TrimmedDocuments::new(&output, post.strategy()?);
+    let joined = JoinedDocuments::new(&output, post.strategy()?);
     let mut manifests = Vec::with_capacity(output.manifests.len());
-    for (manifest, cut) in output.manifests.into_iter().zip(trimmed.manifests) {
-        let (text, tree) = trim_document(&manifest.text, manifest.tree, cut);
-        manifests.extend(read(&manifest.path, text, tree)?);
+    for (manifest, is_followed) in output.manifests.into_iter().zip(joined.manifests) {
+        let (text, tree) = rejoin(&manifest.text, manifest.tree, is_followed);
+        manifests.extend(read(&manifest.path, &text, tree)?);
     }
     let mut hooks = Vec::new();
-    for (hook, cut) in output.hooks.into_iter().zip(trimmed.hooks) {
+    for (hook, is_followed) in output.hooks.into_iter().zip(joined.hooks) {
         let runs = hook.events.iter().any(runs_on_deploy);
         if runs {
-            let (text, tree) = trim_document(&hook.text, hook.tree, cut);
-            hooks.extend(read(&hook.path, text, tree)?);
+            let (text, tree) = rejoin(&hook.text, hook.tree, is_followed);
+            hooks.extend(read(&hook.path, &text, tree)?);
         }
     }
     for mut document in post.run(manifests, hooks)? {
@@ -87,22 +88,20 @@ pub(super) fn unconditional_error(request: &Request<'_>) -> Option<EcoString> {
         .filter(|message| !yaml::unknown::contains(message))
 }
 
-/// The documents that lose their trailing whitespace.
+/// The documents that another one follows when Helm joins them.
 ///
 /// Unless hooks are post-rendered with the manifests, Helm rejoins each file's documents in
-/// install order and splits them again. That trims all but the last document, which changes a
-/// trailing block scalar.
-struct TrimmedDocuments {
-    /// Whether each manifest is trimmed.
+/// install order and splits them again. That adds a newline to all but the last document, which
+/// can change a trailing block scalar.
+struct JoinedDocuments {
     manifests: Vec<bool>,
-    /// Whether each hook is trimmed.
     hooks: Vec<bool>,
 }
 
-impl TrimmedDocuments {
+impl JoinedDocuments {
     fn new(output: &Output, strategy: Strategy) -> Self {
         if strategy == Strategy::Combined {
-            return TrimmedDocuments {
+            return JoinedDocuments {
                 manifests: vec![false; output.manifests.len()],
                 hooks: vec![false; output.hooks.len()],
             };
@@ -114,12 +113,12 @@ impl TrimmedDocuments {
             Strategy::NoHooks => manifests.iter().copied().collect(),
             _ => FxHashSet::default(),
         };
-        let hooks_trimmed = repeats_later(&hooks);
-        let hooks_trimmed = hooks.iter().zip(hooks_trimmed);
-        TrimmedDocuments {
+        let hooks_followed = repeats_later(&hooks);
+        let hooks_followed = hooks.iter().zip(hooks_followed);
+        JoinedDocuments {
             manifests: repeats_later(&manifests),
-            hooks: hooks_trimmed
-                .map(|(path, cut)| cut || followed.contains(path))
+            hooks: hooks_followed
+                .map(|(path, repeats)| repeats || followed.contains(path))
                 .collect(),
         }
     }
@@ -138,13 +137,17 @@ fn repeats_later(paths: &[&str]) -> Vec<bool> {
         .collect()
 }
 
-/// Trims a document if `cut` is set. The parsed tree is dropped if the text changes.
-fn trim_document(text: &str, tree: Option<Vec<Node>>, cut: bool) -> (&str, Option<Vec<Node>>) {
-    if !cut {
-        return (text, tree);
+/// Appends a newline to a document that is followed. Drops the parsed tree if that may change it.
+fn rejoin(
+    text: &str,
+    tree: Option<Vec<Node>>,
+    is_followed: bool,
+) -> (Cow<'_, str>, Option<Vec<Node>>) {
+    // Only a block scalar with the indicator `+` keeps more than one newline.
+    if is_followed && (!text.ends_with('\n') || text.contains("|+") || text.contains(">+")) {
+        return (format!("{text}\n").into(), None);
     }
-    let trimmed = text.trim_end_matches(['\t', '\n', '\u{c}', '\r', ' ']);
-    (trimmed, tree.filter(|_| trimmed.len() == text.len()))
+    (text.into(), tree)
 }
 
 /// Whether a hook runs on install or upgrade.

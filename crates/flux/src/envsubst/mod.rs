@@ -3,7 +3,7 @@
 //! The syntax is a subset of shell parameter expansion: `${v}`, length, case conversion,
 //! substrings, prefix and suffix removal, replacement and defaults. Expressions may nest. `$$`
 //! is an escaped dollar sign, and `$` without a brace is literal. Behaviour and errors match
-//! `fluxcd/pkg/envsubst` 1.7.
+//! `fluxcd/pkg/envsubst` 1.9.
 //!
 //! Expansion never stops at an undefined variable: all of them are reported,
 //! and the caller decides whether they matter.
@@ -115,20 +115,24 @@ const MAX_OUTPUT: usize = 16 << 20;
 
 /// Expands `text` with the variables from `lookup`.
 pub fn expand(text: &str, lookup: &Lookup<'_, '_>) -> Result<Expansion, Failure> {
-    expand_in_mode(text, lookup, true)
+    expand_in_mode(text, lookup, true, &mut Vec::new())
 }
 
 /// Like [`expand`]. Outside strict mode, a variable in an unused default is not listed as undefined.
+///
+/// `earlier_failures` receives the failures of the versions that do not support negative lengths.
 pub(crate) fn expand_in_mode(
     text: &str,
     lookup: &Lookup<'_, '_>,
     is_strict: bool,
+    earlier_failures: &mut Vec<Failure>,
 ) -> Result<Expansion, Failure> {
     let parts = parse::parse(text).map_err(Failure::Parse)?;
     let mut evaluator = Evaluator {
         lookup,
         is_strict,
         undefined: Vec::new(),
+        earlier_failures,
         budget: ops::Budget::default(),
     };
     let mut output: Vec<u8> = Vec::with_capacity(text.len());
@@ -201,6 +205,7 @@ struct Evaluator<'a, 'v> {
     lookup: &'a Lookup<'a, 'v>,
     is_strict: bool,
     undefined: Vec<Undefined>,
+    earlier_failures: &'a mut Vec<Failure>,
     budget: ops::Budget,
 }
 
@@ -256,6 +261,9 @@ impl Evaluator<'_, '_> {
             .map(|evaluated| evaluated.bytes.as_slice())
             .collect();
         let range = || expression.range.clone();
+        if let Some(message) = ops::earlier_panic(expression.operator, value, &operands) {
+            self.earlier_failures.push(Failure::Panic(message, range()));
+        }
         let bytes = match ops::apply(expression.operator, value, &operands, &mut self.budget) {
             Ok(bytes) if bytes.len() <= MAX_OUTPUT => bytes,
             Ok(_) | Err(ops::Error::BudgetExceeded) => return Err(Failure::TooLarge(range())),

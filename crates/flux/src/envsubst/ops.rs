@@ -101,41 +101,60 @@ fn lower(c: char) -> char {
 
 fn slice(value: &str, arguments: &[&[u8]]) -> Result<Vec<u8>, Error> {
     let bytes = value.as_bytes();
-    let size = i64::try_from(bytes.len()).unwrap_or(i64::MAX);
-    let mut numbers = arguments.iter().map(|text| integer(text));
+    let size = size(value);
     // A non-numeric argument leaves the value unchanged.
-    let Some(Some(position)) = numbers.next() else {
+    let Some((position, length)) = slice_operands(value, arguments) else {
         return Ok(bytes.to_vec());
     };
-    let position = if position < 0 {
-        size.saturating_add(position).max(0)
-    } else {
-        position
+    let end = match length {
+        None => size,
+        Some(length @ ..0) => (size + length).max(position),
+        Some(length) => position.wrapping_add(length),
     };
-    let tail = || bytes.get(usize::try_from(position).unwrap_or(usize::MAX)..);
-    let length = match numbers.next() {
-        None => return Ok(tail().unwrap_or_default().to_vec()),
-        Some(None) => return Ok(bytes.to_vec()),
-        Some(Some(length)) => length,
-    };
-    let end = position.wrapping_add(length);
-    if end >= size {
-        return Ok(tail().unwrap_or_default().to_vec());
+    // The sum has overflowed.
+    if end < 0 {
+        return Err(Error::Panic(out_of_range(position, end)));
     }
-    let range = usize::try_from(position)
-        .ok()
-        .zip(usize::try_from(end).ok());
-    match range.and_then(|(from, to)| bytes.get(from..to)) {
-        Some(part) => Ok(part.to_vec()),
-        None if end < 0 => Err(out_of_range(&format!(":{end}"))),
-        None => Err(out_of_range(&format!("{position}:{end}"))),
+    let index = |at: i64| usize::try_from(at.min(size)).unwrap_or_default();
+    Ok(bytes
+        .get(index(position)..index(end))
+        .unwrap_or_default()
+        .to_vec())
+}
+
+/// Returns the message with which a substring panicked before negative lengths were supported.
+pub(super) fn earlier_panic(operator: &str, value: &str, arguments: &[&[u8]]) -> Option<String> {
+    if operator != ":" {
+        return None;
+    }
+    let (position, length) = slice_operands(value, arguments)?;
+    let end = position + length.filter(|length| *length < 0)?;
+    (end < size(value)).then(|| out_of_range(position, end))
+}
+
+/// Returns the position of a substring, counted from the start, and its length if it has one.
+fn slice_operands(value: &str, arguments: &[&[u8]]) -> Option<(i64, Option<i64>)> {
+    let position = match integer(arguments.first()?)? {
+        from_end @ ..0 => (size(value) + from_end).max(0),
+        position => position,
+    };
+    match arguments.get(1) {
+        Some(length) => Some((position, Some(integer(length)?))),
+        None => Some((position, None)),
     }
 }
 
-fn out_of_range(bounds: &str) -> Error {
-    Error::Panic(format!(
-        "runtime error: slice bounds out of range [{bounds}]"
-    ))
+fn size(value: &str) -> i64 {
+    i64::try_from(value.len()).unwrap_or(i64::MAX)
+}
+
+fn out_of_range(position: i64, end: i64) -> String {
+    let start = if end < 0 {
+        String::new()
+    } else {
+        position.to_string()
+    };
+    format!("runtime error: slice bounds out of range [{start}:{end}]")
 }
 
 /// Parses a decimal integer with an optional sign.

@@ -127,14 +127,11 @@ fn slices() {
         ("${STAR:x}", "*.example.org"),
         ("${STAR:1:x}", "*.example.org"),
         ("${STAR:+2}", "*.example.org"),
-        (
-            "${STAR:3:-1}",
-            "error: runtime error: slice bounds out of range [3:2]",
-        ),
-        (
-            "${STAR:0:-5}",
-            "error: runtime error: slice bounds out of range [:-5]",
-        ),
+        ("${STAR:3:-1}", "xample.or"),
+        ("${STAR:0:-4}", "*.example"),
+        ("${STAR:10:-5}", ""),
+        ("${STAR:99:-1}", ""),
+        ("${STAR:0:-9223372036854775808}", ""),
         (
             "${STAR:5:9223372036854775807}",
             "error: runtime error: slice bounds out of range [:-9223372036854775804]",

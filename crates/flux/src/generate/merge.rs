@@ -1,12 +1,12 @@
 //! Merges the spec of a Flux Kustomization into the kustomization file.
 
-use ecow::{EcoString, eco_format};
+use ecow::eco_format;
 use kustomize::Documents;
 use yaml::Node;
 
 use super::Error;
 
-/// Merges the spec of `object` into a kustomization of directory `dir`.
+/// Merges the spec of `object`, except its images, into a kustomization of directory `dir`.
 pub(super) fn merge(
     kustomization: &mut Node,
     documents: &Documents,
@@ -32,26 +32,23 @@ pub(super) fn merge(
     if is_beta(object) {
         legacy_patches(kustomization, spec);
     }
-    for image in items(spec, "images") {
-        merge_image(kustomization, image);
-    }
     if let Some(options) = spec.get("buildMetadata").filter(|o| !o.items().is_empty()) {
         kustomization.insert("buildMetadata", options.clone());
     }
     Ok(())
 }
 
-fn is_set(value: &Node) -> bool {
+pub(super) fn is_set(value: &Node) -> bool {
     value
         .text()
         .is_some_and(|text| !value.is_null() && !text.is_empty())
 }
 
-fn items<'a>(spec: &'a Node, field: &str) -> &'a [Node] {
+pub(super) fn items<'a>(spec: &'a Node, field: &str) -> &'a [Node] {
     spec.get(field).map(Node::items).unwrap_or_default()
 }
 
-fn append(kustomization: &mut Node, field: &str, value: Node) {
+pub(super) fn append(kustomization: &mut Node, field: &str, value: Node) {
     match kustomization.get_mut(field).and_then(Node::items_mut) {
         Some(list) => list.push(value),
         None => {
@@ -153,46 +150,5 @@ fn legacy_patches(kustomization: &mut Node, spec: &Node) {
             "patchesJson6902",
             entry(patch, text.as_ref()),
         );
-    }
-}
-
-/// Merges an image into the entry of the same name, field by field; tag and
-/// digest count as one field.
-fn merge_image(kustomization: &mut Node, image: &Node) {
-    let field = |name: &str| image.get(name).filter(|value| is_set(value));
-    let name: EcoString = field("name")
-        .and_then(|name| name.text().cloned())
-        .unwrap_or_default();
-    let existing = kustomization
-        .get_mut("images")
-        .and_then(Node::items_mut)
-        .and_then(|images| {
-            images
-                .make_mut()
-                .iter_mut()
-                .find(|existing| existing.str_at(&["name"]).unwrap_or_default() == name)
-        });
-    let Some(existing) = existing else {
-        let mut new = Node::map::<&str>([]).at(image.span);
-        for part in ["name", "newName", "newTag", "digest"] {
-            if let Some(value) = field(part) {
-                new.insert(part, value.clone());
-            }
-        }
-        append(kustomization, "images", new);
-        return;
-    };
-    if let Some(new_name) = field("newName") {
-        existing.insert("newName", new_name.clone());
-    }
-    if field("newTag").is_some() || field("digest").is_some() {
-        for part in ["newTag", "digest"] {
-            match field(part) {
-                Some(value) => existing.insert(part, value.clone()),
-                None => {
-                    existing.remove(part);
-                }
-            }
-        }
     }
 }

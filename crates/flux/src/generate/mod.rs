@@ -2,6 +2,7 @@
 //! one, merged with the Flux Kustomization's spec.
 
 mod fields;
+mod images;
 mod merge;
 mod scan;
 
@@ -14,6 +15,7 @@ use vfs::Kind;
 use yaml::{FileId, Node, Span};
 
 pub(crate) use fields::unknown_fields;
+pub(crate) use images::merge_images;
 
 pub(crate) use model::internal::KUSTOMIZATION_FILES as FILE_NAMES;
 
@@ -49,7 +51,7 @@ impl From<kustomize::Error> for Error {
 }
 
 /// Returns the kustomization for the artifact directory `dir` and the Flux Kustomization
-/// `object`.
+/// `object`. [`merge_images`] completes it.
 ///
 /// Also returns errors for undecodable files. They are skipped here, but fail the controller's
 /// build.

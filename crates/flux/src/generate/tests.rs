@@ -17,9 +17,11 @@ fn flux(spec: &str) -> Node {
 
 /// Returns the kustomization for `dir` as YAML without `apiVersion` and `kind`, or the error.
 fn generated_yaml(files: &[(&str, &str)], dir: &str, spec: &str) -> String {
-    match generate(&documents(files), dir, &flux(spec)) {
+    let object = flux(spec);
+    match generate(&documents(files), dir, &object) {
         Ok((_, errors)) if !errors.is_empty() => format!("error: {}", errors[0].message),
         Ok((mut node, _)) => {
+            merge_images(&mut node, object.get("spec").unwrap(), false);
             node.remove("apiVersion");
             node.remove("kind");
             yaml::emit_v2(&node)

@@ -48,7 +48,16 @@ pub(crate) fn register_auth(
         secrets.retain(|secret| is_pull_secret(secret));
     }
     secrets.extend(secret("certSecretRef"));
-    let secrets: Vec<_> = secrets.iter().map(|secret| secret_data(secret)).collect();
+    let mut secrets: Vec<_> = secrets.iter().map(|secret| secret_data(secret)).collect();
+    // A Secret that is not in Git is as unreadable as an encrypted one.
+    if let Some(name) = text(spec_field(&["secretRef", "name"]))
+        && secret("secretRef").is_none()
+    {
+        secrets.push(SecretData {
+            name: eco_format!("{}/{name}", definition.key.namespace),
+            data: Vec::new(),
+        });
+    }
     let proxy = secret("proxySecretRef").as_deref().map(secret_data);
     let provider = text(spec_field(&["provider"])).unwrap_or_default();
     for mirror in mirrors {

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use ecow::{EcoString, eco_format};
+use model::internal::FluxChange;
 use model::{Identity, Problem};
 use yaml::{FileId, Limits, Node, SourceMap, Tag, Value};
 
@@ -12,6 +13,7 @@ use super::span_map::SpanMap;
 use super::uses::Uses;
 use super::variables::Variables;
 use crate::envsubst::{self, Expansion, Failure};
+use crate::usage::VersionDependent;
 
 /// The label or annotation that disables substitution for an object.
 const SUBSTITUTE_KEY: &str = "kustomize.toolkit.fluxcd.io/substitute";
@@ -36,6 +38,8 @@ pub(crate) struct Substituted {
     /// Whether the build fails.
     pub(crate) failed: bool,
     pub(crate) uses: Uses,
+    /// The first expression that earlier releases of Flux fail on.
+    pub(crate) version_dependent: Option<VersionDependent>,
 }
 
 impl Substitution<'_> {
@@ -56,6 +60,7 @@ impl Substitution<'_> {
             problems: Vec::new(),
             failed: false,
             uses: Uses::default(),
+            version_dependent: None,
         }
     }
 
@@ -63,7 +68,9 @@ impl Substitution<'_> {
     pub(super) fn round_trip(&self, node: &Node, identity: &Identity) -> Substituted {
         let text = yaml::emit_v2(node);
         let lookup = |name: &str, has_default: bool| self.variables.look_up(name, has_default);
-        let expansion = match envsubst::expand_in_mode(&text, &lookup, self.strict) {
+        let mut earlier_failures = Vec::new();
+        let expanded = envsubst::expand_in_mode(&text, &lookup, self.strict, &mut earlier_failures);
+        let expansion = match expanded {
             Ok(expansion) => expansion,
             Err(failure) => {
                 let spans = SpanMap::new(node, &text, self.sources);
@@ -72,6 +79,7 @@ impl Substitution<'_> {
                     node: node.clone(),
                     failed: true,
                     uses: Uses::default(),
+                    version_dependent: None,
                 };
             }
         };
@@ -103,6 +111,10 @@ impl Substitution<'_> {
             problems,
             failed,
             uses: self.uses(&expansion, node, &text, identity),
+            version_dependent: earlier_failures.first().and_then(|failure| {
+                let spans = SpanMap::new(node, &text, self.sources);
+                negative_length(expansion_problem(failure, &spans, &text, identity))
+            }),
         }
     }
 
@@ -163,15 +175,35 @@ impl Substitution<'_> {
     }
 }
 
+/// Describes the expression that causes `failure` where negative lengths are not supported.
+fn negative_length(failure: Problem) -> Option<VersionDependent> {
+    let Problem::UnsupportedExpression {
+        expression, span, ..
+    } = &failure
+    else {
+        return None;
+    };
+    Some(VersionDependent {
+        change: FluxChange::NegativeLength,
+        name: expression.clone(),
+        span: *span,
+        earlier_failure: Some(failure),
+    })
+}
+
 fn expansion_problem(
     failure: &Failure,
     spans: &SpanMap<'_>,
     text: &str,
     object: &Identity,
 ) -> Problem {
-    let range = match failure {
-        Failure::Parse(error) => error.range.clone(),
-        Failure::Panic(_, range) | Failure::TooLarge(range) => range.clone(),
+    let (range, expression) = match failure {
+        Failure::Parse(error) => (error.range.clone(), excerpt(text, &error.range)),
+        // The range already includes the closing brace, which `excerpt` would look for.
+        Failure::Panic(_, range) | Failure::TooLarge(range) => (
+            range.clone(),
+            excerpt(text, &(range.start..range.end.saturating_sub(1))),
+        ),
         Failure::NotUtf8(_, range) => {
             return Problem::SubstitutedTextInvalid {
                 message: eco_format!("{failure}"),
@@ -181,7 +213,7 @@ fn expansion_problem(
         }
     };
     Problem::UnsupportedExpression {
-        expression: excerpt(text, &range),
+        expression,
         message: eco_format!("{failure}"),
         object: object.clone(),
         span: spans.expression(&range),

@@ -219,7 +219,7 @@ fn malformed_expressions_fail_in_both_modes() {
             format!("{message} object.yaml:7:{column} failed=true")
         );
     }
-    let case = data("  k: ${STAR:3:-1}\n", "STAR: abcdef");
+    let case = data("  k: ${STAR:3:9223372036854775807}\n", "STAR: abcdef");
     assert!(case.summary().contains("slice bounds out of range"));
 }
 

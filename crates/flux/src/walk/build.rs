@@ -238,6 +238,10 @@ impl Env for BuildEnv<'_> {
         (!error.reason.is_empty()).then(|| LookupFailure::of_error(error))
     }
 
+    fn replaces_images(&self) -> bool {
+        self.job.inputs.replaces_images
+    }
+
     fn variables(&self, reference: &Reference) -> Option<crate::ProvidedVariables> {
         let KustomizationJob { spec, inputs, .. } = self.job;
         let index = spec

@@ -60,6 +60,13 @@ pub(crate) struct Slot {
     pub definitions: Arc<Definitions>,
 }
 
+/// The behaviour of kustomize-controller that depends on its version and flags.
+#[derive(Clone, Copy)]
+pub(crate) struct KustomizeController {
+    pub strict: bool,
+    pub replaces_images: bool,
+}
+
 /// The cluster properties that affect a HelmRelease.
 pub(crate) struct Cluster {
     pub capabilities: Arc<helm::Capabilities>,
@@ -124,7 +131,7 @@ impl Slot {
         spec: &KustomizationSpec,
         sources: &mut SourceTable<'_>,
         values: &Values<'_>,
-        strict: bool,
+        controller: KustomizeController,
         fallback: bool,
     ) -> (Plan, bool) {
         let skip = |reason: EcoString| (self.plan_with(Err(reason)), false);
@@ -164,7 +171,9 @@ impl Slot {
             documents,
             values: provided,
             // Strictness only affects substitution.
-            strict: strict && spec.post_build,
+            strict: controller.strict && spec.post_build,
+            replaces_images: controller.replaces_images
+                && self.node.path(&["spec", "images"]).is_some(),
         };
         (
             self.plan_with(Ok(ComponentInputs::Kustomization(inputs))),

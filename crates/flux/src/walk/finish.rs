@@ -70,6 +70,7 @@ impl Walk<'_> {
             .iter()
             .filter_map(|index| Some(self.slots.get(*index)?.usage.clone()))
             .collect();
+        let version_dependent = self.apply_flux_changes(&mut components, &usages);
         let json_patches = source_facts::json_patches(self.workspace, &usages);
         self.workspace
             .usage_log()
@@ -115,7 +116,7 @@ impl Walk<'_> {
         RenderedEntrypoint {
             entrypoint: self.entrypoint.path.clone(),
             bootstrap_facts,
-            ignored_inputs: super::limits::too_deep(slots.clone()),
+            ignored_inputs: [super::limits::too_deep(slots.clone()), version_dependent].concat(),
             json_patches,
             go_modules,
             contracts: slots

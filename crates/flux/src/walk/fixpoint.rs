@@ -2,6 +2,7 @@
 //! their inputs change.
 
 use ecow::EcoString;
+use model::internal::FluxChange;
 use model::{ComponentKey, RenderedEntrypoint, Spec};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
@@ -14,7 +15,7 @@ use crate::in_cluster::InCluster;
 use crate::provisioning::versions::{self, Pin, Product};
 use crate::values::Values;
 use crate::walk::capabilities::ClusterCapabilities;
-use crate::walk::component::{Cluster, Slot};
+use crate::walk::component::{Cluster, KustomizeController, Slot};
 use crate::walk::plan::{ComponentInputs, Plan};
 use crate::walk::{StandIns, build, job_order};
 use crate::workspace::Workspace;
@@ -175,7 +176,10 @@ impl<'a> Walk<'a> {
     /// Returns new plans for the components that are out of date.
     fn changed_plans(&mut self) -> Plans {
         let flux = self.assumed_flux();
-        let strict = flux_version::is_strict(&flux);
+        let controller = KustomizeController {
+            strict: flux_version::is_strict(&flux),
+            replaces_images: self.predates(&FluxChange::MergedImages(Vec::new())),
+        };
         let skips_hooks = flux_version::post_render_skips_hooks(&flux);
         let implied = self.entrypoint.bootstrap.origin == BootstrapOrigin::Implied;
         let values = self.values();
@@ -206,7 +210,14 @@ impl<'a> Walk<'a> {
                 ),
                 Spec::Kustomization(spec) => {
                     let fallback = fallbacks.contains(&index);
-                    slot.plan_kustomization(index, spec, &mut sources, &values, strict, fallback)
+                    slot.plan_kustomization(
+                        index,
+                        spec,
+                        &mut sources,
+                        &values,
+                        controller,
+                        fallback,
+                    )
                 }
                 Spec::ResourceSet(_) => slot.plan_resource_set(&self.slots),
                 Spec::HelmRelease(spec) => {

@@ -10,6 +10,7 @@ mod difference;
 mod discover;
 mod finish;
 mod fixpoint;
+mod flux_changes;
 mod guesses;
 mod helm_release;
 mod job_order;

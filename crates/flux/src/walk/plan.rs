@@ -25,6 +25,7 @@ impl Plan {
             (Ok(ComponentInputs::Kustomization(a)), Ok(ComponentInputs::Kustomization(b))) => {
                 Arc::ptr_eq(&a.documents, &b.documents)
                     && a.values == b.values
+                    && a.replaces_images == b.replaces_images
                     && (a.strict == b.strict || !undefined)
             }
             (Ok(ComponentInputs::Release(a)), Ok(ComponentInputs::Release(b))) => {
@@ -54,4 +55,6 @@ pub(crate) struct KustomizationInputs {
     /// The lookup result for each entry of `substituteFrom`.
     pub values: Vec<ValuesSource>,
     pub strict: bool,
+    /// See [`crate::build::Env::replaces_images`].
+    pub replaces_images: bool,
 }

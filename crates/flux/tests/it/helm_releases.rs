@@ -431,18 +431,26 @@ fn capabilities_include_apis_from_other_components() {
 /// Helm separates hooks and rejoins a file's documents in install order, trimming all but the
 /// last.
 #[test]
-fn rejoined_documents_lose_trailing_whitespace() {
-    let template = "# Alone, this is a document without a kind, which comes last.\n---\n\
-        apiVersion: v1\nkind: ConfigMap\nmetadata: {name: shown}\ndata:\n  text: |\n    one\n    two\n";
-    let text = |strategy: &str| {
-        let files = chart("app", template, "");
+fn a_trailing_block_scalar_keeps_its_newlines() {
+    let text = |indicator: &str, strategy: &str| {
+        let template = format!(
+            "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: shown}}\ndata:\n  text: {indicator}\n    one\n\
+             ---\napiVersion: v1\nkind: Service\nmetadata: {{name: web}}\n"
+        );
+        let files = chart("app", &template, "");
         let more = format!("postRenderStrategy: {strategy}");
         let rendered = render_charts(&[("cluster/app.yaml", &release("app", &more))], &files);
-        echoed(&rendered, "text")
+        echoed(&rendered, "text").unwrap()
     };
-    assert_eq!(text("combined").as_deref(), Some("one\ntwo\n"));
-    assert_eq!(text("nohooks").as_deref(), Some("one\ntwo"));
-    assert_eq!(text("separate").as_deref(), Some("one\ntwo"));
+    // Only without `combined` does Helm join the documents again, with a newline of its own.
+    for (strategy, kept) in [
+        ("combined", "one\n"),
+        ("nohooks", "one\n\n"),
+        ("separate", "one\n\n"),
+    ] {
+        assert_eq!(text("|", strategy), "one\n");
+        assert_eq!(text("|+", strategy), kept);
+    }
 }
 
 /// A published chart includes its dependencies, so an incomplete local copy does not show that

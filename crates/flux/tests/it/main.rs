@@ -5,6 +5,7 @@
 mod capabilities;
 mod discovery;
 mod entrypoints;
+mod flux_changes;
 mod helm_releases;
 mod layering;
 mod readings;

@@ -21,7 +21,7 @@ const MAX_BACKOFF: u64 = 15 * 60 * SECOND;
 
 impl Stages {
     pub(crate) fn of(world: &RenderedEntrypoint, component: &Component) -> Self {
-        let has_definitions = definitions(component);
+        let has_definitions = definitions(world, component);
         let first = Delay::up_to(if has_definitions { STAGE } else { 0 });
         if !component.key.kind.applies_in_stages() {
             return Stages {
@@ -45,11 +45,15 @@ pub(crate) fn served() -> Delay {
     Delay::up_to(STAGE)
 }
 
-fn definitions(component: &Component) -> bool {
+fn definitions(world: &RenderedEntrypoint, component: &Component) -> bool {
     component.objects().iter().any(|object| {
         let identity = &object.identity;
         let is_definition = match (identity.group.as_str(), identity.kind.as_str()) {
             ("", "Namespace") | ("rbac.authorization.k8s.io", "ClusterRole") => true,
+            // Since kustomize-controller 1.10.3.
+            ("storage.k8s.io", "CSIDriver") => {
+                component.key.kind.applies_in_stages() && world.is_flux_since(2, 10)
+            }
             _ => Crd::read(&object.node).is_some(),
         };
         is_definition && apply_policy(object).applied

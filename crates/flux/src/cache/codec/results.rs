@@ -2,7 +2,7 @@
 
 use helm::internal::CapabilityReads;
 use kustomize::{DirectoryUse, EntryTarget, EntryUse, Gvk, ResId, Selector, Trace};
-use model::internal::{ValueFault, ValueProblem, VariableUse};
+use model::internal::{FluxChange, ValueFault, ValueProblem, VariableUse};
 use model::{Fault, Identity, Object, Problem, Reference, Template, VariableScope};
 use vfs::{Kind, Memory, Trace as Accesses, Tree};
 use yaml::{Origin, Span};
@@ -11,7 +11,7 @@ use super::{Codec, Decoder, Encoder, codec_enum, codec_struct};
 use crate::apis::ApiQueries;
 use crate::build::{Built, Outcome};
 use crate::compose::Release;
-use crate::usage::{Dropped, Usage};
+use crate::usage::{Dropped, Usage, VersionDependent};
 
 codec_struct!(ApiQueries { reads });
 codec_struct!(Dropped {
@@ -80,6 +80,19 @@ codec_struct!(ValueProblem {
     is_ambiguous
 });
 
+codec_struct!(VersionDependent {
+    change,
+    name,
+    span,
+    earlier_failure
+});
+
+codec_enum!(FluxChange {
+    0 => MergedImages(dropped),
+    1 => NegativeLength,
+    2 => LargeChartFile,
+    3 => RemoteSchema,
+});
 codec_enum!(ValueFault { 0 => Unread, 1 => Rejected(message), 2 => Renumbered, 3 => Truthy });
 codec_enum!(Outcome { 0 => Rendered, 1 => Partial(reason), 2 => Opaque(reason), 3 => Failed });
 codec_enum!(EntryTarget { 0 => Patch(selector), 1 => Image(name) });
@@ -147,6 +160,7 @@ impl Codec for Usage {
             exclusions: _,
             value_problems,
             value_spans: _,
+            version_dependent,
         } = self;
         encoder.put(trace);
         encoder.put(root_file);
@@ -154,6 +168,7 @@ impl Codec for Usage {
         encoder.put(variables);
         encoder.put(dropped);
         encoder.put(value_problems);
+        encoder.put(version_dependent);
     }
 
     fn decode(decoder: &mut Decoder<'_>) -> Option<Self> {
@@ -164,6 +179,7 @@ impl Codec for Usage {
             variables: decoder.take()?,
             dropped: decoder.take()?,
             value_problems: decoder.take()?,
+            version_dependent: decoder.take()?,
             ..Usage::default()
         })
     }
