@@ -8,6 +8,7 @@ mod document;
 mod draft;
 mod exposure;
 mod gather;
+mod integration;
 #[doc(hidden)]
 pub mod internal;
 mod merge;

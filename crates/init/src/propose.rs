@@ -10,6 +10,7 @@ use yaml::Node;
 
 use crate::document::Document;
 use crate::draft::Draft;
+use crate::triage::Triage;
 use crate::verify::{self, Findings};
 use crate::{gather, print};
 
@@ -38,6 +39,8 @@ pub struct Plan {
     pub analysis: Analysis,
     /// The paths that `entrypoints` no longer lists.
     pub unlisted: Vec<String>,
+    /// The number of errors that the new `externals` entries resolve.
+    pub resolved_errors: usize,
 }
 
 /// Proposes a configuration for a project: its own, with further `externals` that add no finding.
@@ -62,7 +65,9 @@ pub fn plan(project: &Project, options: &RenderOptions<'_>) -> Result<Plan, Erro
     options.cache.get_or_insert_default();
     let settings = settings(project, &mut options)?;
     let analyse = |text: &str| analyse(project, text, &options);
-    let (mut draft, before) = declare(&settings, analyse)?;
+    let first = analyse(&print::probe(&settings, &Draft::default()))?;
+    let (before, errors) = (Findings::of(&first), Triage::of(&first).errors());
+    let mut draft = declare(&settings, first, analyse)?;
     let analysis = verify::withdraw_harmful(&mut draft, &before, |draft| {
         analyse(&print::text(&settings, draft))
     })?;
@@ -81,6 +86,7 @@ pub fn plan(project: &Project, options: &RenderOptions<'_>) -> Result<Plan, Erro
         externals: draft.len(),
     };
     Ok(Plan {
+        resolved_errors: errors.saturating_sub(Triage::of(&analysis).errors()),
         proposal,
         analysis,
         unlisted,
@@ -173,14 +179,13 @@ fn entrypoint_with_settings(project: &Project) -> Option<String> {
     Some(path)
 }
 
-/// Declares what is assumed or missing. Also returns the findings without those declarations.
+/// Declares what is assumed or missing, starting with the analysis of `settings` alone.
 fn declare(
     settings: &Document,
+    mut analysis: Analysis,
     analyse: impl Fn(&str) -> Result<Analysis, Error>,
-) -> Result<(Draft, Findings), Error> {
+) -> Result<Draft, Error> {
     let mut draft = Draft::default();
-    let mut analysis = analyse(&print::probe(settings, &draft))?;
-    let before = Findings::of(&analysis);
     let mut redactors = Vec::new();
     let mut undefined = BTreeSet::new();
     for round in 1..=MAX_ROUNDS {
@@ -205,7 +210,7 @@ fn declare(
     for redactor in redactors.iter().rev() {
         draft.redact(redactor);
     }
-    Ok((draft, before))
+    Ok(draft)
 }
 
 /// Proposes a configuration for a tree, without fetching remote sources.

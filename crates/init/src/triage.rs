@@ -1,6 +1,6 @@
 //! Sorts the findings that remain after `init` by what they mean for a running cluster.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 
 use ecow::{EcoString, eco_format};
 use engine::Analysis;
@@ -25,7 +25,8 @@ impl<'a> Triage<'a> {
     /// Sorts the findings of an analysis.
     pub fn of(analysis: &'a Analysis) -> Self {
         let mut triage = Triage::default();
-        let mut seen = BTreeSet::new();
+        let mut seen = HashSet::new();
+        let source_map = analysis.snapshot().source_map();
         for (graph, result) in analysis.graphs().iter().zip(analysis.results()) {
             let typos = typos(graph.linked());
             for finding in &result.findings {
@@ -38,12 +39,28 @@ impl<'a> Triage<'a> {
                     _ if is_doubtful(finding, &typos) => &mut triage.doubts,
                     Severity::Error => &mut triage.defects,
                 };
-                if seen.insert((finding.severity, finding.rule, &finding.message)) {
+                // Reports merge the same findings, so that their counts agree.
+                let location = finding.span.and_then(|span| source_map.location(span));
+                let position = location.map(|at| (at.file, at.line, at.column));
+                let subject = (finding.components.first(), finding.object.as_ref());
+                let subject = position.is_none().then_some(subject);
+                if seen.insert((
+                    finding.severity,
+                    finding.rule,
+                    &finding.message,
+                    position,
+                    subject,
+                )) {
                     list.push(finding);
                 }
             }
         }
         triage
+    }
+
+    /// Returns the number of errors, as `check` counts them.
+    pub fn errors(&self) -> usize {
+        self.defects.len() + self.rebuild_errors.len() + self.doubts.len()
     }
 }
 

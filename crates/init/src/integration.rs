@@ -1,0 +1,127 @@
+//! Adds fluxlint to the files of CI services and of pre-commit.
+//!
+//! The workflows are those of `docs/ci`, which `templates` links to so that they are packaged.
+
+mod address;
+mod github;
+mod gitlab;
+mod hooks;
+
+pub use address::Address;
+use yaml::Node;
+
+/// A program that runs fluxlint.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Integration {
+    /// GitHub Actions.
+    Github,
+    /// GitLab CI.
+    Gitlab,
+    /// The Git hooks of pre-commit.
+    Hooks,
+}
+
+/// The facts that the files depend on.
+#[derive(Clone, Debug, Default)]
+pub struct Setting {
+    /// The Flux repository, relative to the root of its Git repository.
+    pub directory: String,
+    /// The default branch.
+    pub branch: String,
+    /// The repository and revision of fluxlint itself, if they are known.
+    pub address: Option<Address>,
+}
+
+/// The effect on the file of an [`Integration`].
+#[derive(Debug, Default)]
+pub struct Addition {
+    /// The new content, unless the file needs no change.
+    pub text: Option<String>,
+    /// What the file does, or why it is unchanged.
+    pub summary: String,
+    /// The actions that remain for the user.
+    pub steps: Vec<String>,
+}
+
+impl Integration {
+    /// Returns the names that its file can have in a Git repository, with the preferred one first.
+    pub fn paths(self) -> &'static [&'static str] {
+        match self {
+            Integration::Github => &github::PATHS,
+            Integration::Gitlab => &[gitlab::PATH],
+            Integration::Hooks => &[hooks::PATH],
+        }
+    }
+
+    /// Adds fluxlint to the text of the file, which is empty for a new one.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason if that is impossible without changing what the file has.
+    pub fn add(self, old: &str, setting: &Setting) -> Result<Addition, String> {
+        // CI services expand `$` even in quotes, and the values end up in YAML and in scripts.
+        let is_special = |c: char| c.is_control() || c == '$';
+        if setting.directory.contains(is_special) || setting.branch.contains(is_special) {
+            return Err("the directory or the default branch has a special character".into());
+        }
+        let mut addition = match self {
+            Integration::Github => github::add(old, setting),
+            Integration::Gitlab => gitlab::add(old, setting)?,
+            Integration::Hooks => hooks::add(old, setting)?,
+        };
+        // Another Flux repository in the same Git repository may have come first.
+        let directory = &setting.directory;
+        if addition.text.is_none() && !old.contains(directory.as_str()) {
+            let path = self.paths()[0];
+            let step = format!("make {path} run fluxlint in `{directory}`, as --stdout shows");
+            addition.steps.push(step);
+        }
+        Ok(addition)
+    }
+}
+
+impl Addition {
+    fn unchanged(reason: &str) -> Self {
+        Addition {
+            summary: reason.into(),
+            ..Addition::default()
+        }
+    }
+}
+
+/// Returns a template without the comment that says how to copy it.
+fn without_instructions(template: &str) -> String {
+    let lines = template.lines().skip_while(|line| line.starts_with('#'));
+    lines.flat_map(|line| [line, "\n"]).collect()
+}
+
+/// Prints a string as a YAML scalar that is also valid in a flow collection.
+fn scalar(text: &str) -> String {
+    let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_./=".contains(c);
+    let is_string = parse(text).is_ok_and(|it| it.first().and_then(Node::as_str) == Some(text));
+    if text.chars().all(is_safe) && is_string && !yaml::needs_quotes_in_1_1(text) {
+        text.into()
+    } else {
+        format!("'{}'", text.replace('\'', "''"))
+    }
+}
+
+/// Parses the documents of a file.
+fn parse(text: &str) -> Result<Vec<Node>, String> {
+    let file = yaml::SourceMap::new().add("", text);
+    // The parser's message can quote the file, which may contain a token.
+    yaml::parse(text, file, &yaml::Limits::MANIFEST).map_err(|_| "it is not valid YAML".into())
+}
+
+/// Adds lines to the end of a text, with the line endings of that text.
+fn append(old: &str, lines: &str) -> String {
+    let mut added = String::new();
+    if !old.is_empty() && !old.ends_with('\n') {
+        added.push('\n');
+    }
+    added.push_str(lines);
+    if old.contains("\r\n") {
+        added = added.replace('\n', "\r\n");
+    }
+    format!("{old}{added}")
+}

@@ -1,0 +1,122 @@
+//! The job for GitLab CI.
+
+use yaml::Node;
+
+use super::{Addition, Address, Setting, append, parse, scalar, without_instructions};
+
+pub(super) const PATH: &str = ".gitlab-ci.yml";
+
+const TEMPLATE: &str = include_str!("../../templates/gitlab.yml");
+const JOB: &str = "fluxlint";
+const STAGE: &str = "test";
+
+/// The defaults of other jobs that fluxlint's image cannot run, or has no use for.
+const INHERITED: [&str; 3] = ["before_script", "after_script", "services"];
+
+/// Appends the job to a pipeline.
+pub(super) fn add(old: &str, setting: &Setting) -> Result<Addition, String> {
+    let before = parse(&append(old, ""))?;
+    // A header with `spec` can precede the pipeline.
+    let pipeline = before.last().cloned().unwrap_or_else(Node::null);
+    let is_included = pipeline.get("include").is_some_and(|it| mentions(it, JOB));
+    let runs = |command| mentions(&pipeline, &format!("fluxlint {command}"));
+    if pipeline.get(JOB).is_some() || is_included || runs("check") || runs("review") {
+        return Ok(Addition::unchanged("it runs fluxlint already"));
+    }
+    let image = setting.address.as_ref().and_then(Address::image);
+    let job = job(&pipeline, setting, image.as_deref());
+    let gap = if old.is_empty() { "" } else { "\n" };
+    let text = append(old, &format!("{gap}{job}"));
+    if !only_adds_job(&before, &text) {
+        return Err("a job cannot be appended to its layout".into());
+    }
+
+    let mut steps = Vec::new();
+    if image.is_none() {
+        steps.push(
+            "build and push the `git` target of fluxlint's Containerfile, \
+             and set the CI/CD variable FLUXLINT_IMAGE to its name",
+        );
+    }
+    steps.push(
+        "for comments, set the masked CI/CD variable FLUXLINT_TOKEN \
+         to an access token with the Reporter role and the `api` scope",
+    );
+    if pipeline.get("include").is_some() && pipeline.get("stages").is_none() {
+        steps.push("if an included file defines `stages`, make sure that `test` is one of them");
+    }
+    if pipeline.is_map() && !mentions(&pipeline, "merge_request") {
+        steps.push(
+            "make sure that `workflow` and your other jobs allow merge request pipelines, \
+             in which the review runs",
+        );
+    }
+    Ok(Addition {
+        text: Some(text),
+        summary: "a job that reviews merge requests, and checks the default branch".into(),
+        steps: steps.into_iter().map(Into::into).collect(),
+    })
+}
+
+fn job(pipeline: &Node, setting: &Setting, image: Option<&str>) -> String {
+    let mut head = format!("  stage: {}\n", scalar(stage(pipeline)));
+    for key in INHERITED {
+        if pipeline.get(key).is_some() || pipeline.path(&["default", key]).is_some() {
+            head += &format!("  {key}: []\n");
+        }
+    }
+    let mut job = without_instructions(TEMPLATE).replace(&format!("  stage: {STAGE}\n"), &head);
+    if let Some(image) = image {
+        let variables = format!("  variables:\n    FLUXLINT_IMAGE: {image}\n");
+        job = job.replace("  variables:\n", &variables);
+    }
+    if !setting.directory.is_empty() {
+        let quoted = setting.directory.replace('\'', r"'\''");
+        job = job.replace(
+            "$FLUXLINT_ARGS",
+            &format!("--repo='{quoted}' $FLUXLINT_ARGS"),
+        );
+    }
+    // The template's header names the variables that the job needs.
+    let variables = TEMPLATE.lines().filter(|line| {
+        line.starts_with("#   FLUXLINT_") && !(image.is_some() && line.contains("FLUXLINT_IMAGE"))
+    });
+    let variables = String::from_iter(variables.flat_map(|line| [line, "\n"]));
+    format!("# Define in the project's CI/CD settings:\n{variables}{job}")
+}
+
+/// Returns a stage that exists. A job in any other makes the whole pipeline invalid.
+fn stage(pipeline: &Node) -> &str {
+    let stages = pipeline.get("stages").map_or(&[][..], Node::items);
+    let mut names = Vec::from_iter(stages.iter().filter_map(Node::as_str));
+    // A pipeline does not start if it has only jobs in `.pre` and `.post`.
+    names.retain(|name| !name.starts_with('.'));
+    match names.first() {
+        Some(first) if !names.contains(&STAGE) => first,
+        _ => STAGE,
+    }
+}
+
+/// Whether a string in a node contains `text`.
+fn mentions(node: &Node, text: &str) -> bool {
+    node.as_str().is_some_and(|it| it.contains(text))
+        || node.items().iter().any(|it| mentions(it, text))
+        || node.entries().iter().any(|it| mentions(&it.value, text))
+}
+
+/// Whether `text` has the job, and otherwise the same documents.
+fn only_adds_job(before: &[Node], text: &str) -> bool {
+    let Ok(mut after) = parse(text) else {
+        return false;
+    };
+    if after.last_mut().and_then(|it| it.remove(JOB)).is_none() {
+        return false;
+    }
+    let has_content =
+        |node: &&Node| !(node.is_null() || node.is_map() && node.entries().is_empty());
+    after.len() == before.len().max(1)
+        && after
+            .iter()
+            .filter(has_content)
+            .eq(before.iter().filter(has_content))
+}
