@@ -1,18 +1,22 @@
-//! `fluxlint init`: creates a configuration and a baseline with which `check` passes.
+//! `fluxlint init`: creates a configuration and a baseline with which `check` passes, and on request
+//! the files that run fluxlint in CI and as a hook.
+
+mod integrate;
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use config::Gate;
-use engine::{Analysis, ConfigSource, Error, OpenOptions, Project, RenderOptions};
+use engine::{Analysis, AnalysisOptions, ConfigSource, Error, OpenOptions, Project, RenderOptions};
 use init::internal::{Exposure, Plan, SOURCE_IGNORE, Triage};
-use lint::{Finding, Severity};
+use lint::{Finding, Selection, Severity};
 
 use crate::Outcome;
-use crate::cli::InitArgs;
+use crate::cli::{BaselineArgs, InitArgs};
 use crate::commands::baseline;
 use crate::output::{self, count};
 use crate::project;
+use integrate::{Planned, Request};
 
 /// The maximum number of defects that the summary lists.
 const MAX_LISTED: usize = 5;
@@ -24,6 +28,21 @@ const MAX_MESSAGE: usize = 160;
 pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
     let (project, invalid) = open(args)?;
     let path = baseline::config_path(&project);
+    let request = Request::of(args, &project)?;
+    let planned = match &request {
+        Some(request) if args.stdout => {
+            return output::write_data(&request.preview()?, None).map(|()| Outcome::Clean);
+        }
+        Some(request) => request.plan()?,
+        None => Vec::new(),
+    };
+    let changes_config = args.force || args.config.is_some() || !args.entrypoints.is_empty();
+    if request.is_some() && !changes_config && path.symlink_metadata().is_ok() {
+        return match invalid {
+            Some(error) => Err(error),
+            None => only_integrate(args, &project, planned, quiet),
+        };
+    }
     if !args.stdout {
         refuse_existing(&path, args.force)?;
         engine::internal::confine(&project, &path)?;
@@ -58,14 +77,42 @@ pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
     if args.stdout {
         return output::write(&plan.proposal.text, None).map(|()| Outcome::Clean);
     }
-    let files = Files::prepare(&project, &plan, &path, &options)?;
+    let (mut files, config) = Files::prepare(&project, &plan, &path)?;
+    files.integrate(planned);
+    files.hide_from_flux(&project.with_config(&config)?, &plan.analysis, &options)?;
     // It may have appeared while the repository was rendered.
     refuse_existing(&path, args.force)?;
-    output::replace_all(&files.contents)?;
-    if !quiet {
-        output::write(&(files.summary + &outlook(&plan)), None)?;
+    files.write(&outlook(&plan), Some(&commit_step(&plan)), quiet)
+}
+
+/// Writes the workflow and the hooks for a repository that has a configuration.
+fn only_integrate(
+    args: &InitArgs,
+    project: &Project,
+    planned: Vec<Planned>,
+    quiet: bool,
+) -> Result<Outcome, Error> {
+    let mut files = Files::default();
+    files.integrate(planned);
+    if files.contents.is_empty() {
+        return files.write("", None, quiet);
     }
-    Ok(Outcome::Clean)
+    let options = project::render_options(&args.network, &[]);
+    let snapshot = project::render(project, options.clone(), quiet)?;
+    let mut analysis = snapshot.analyse(&AnalysisOptions::default());
+    files.hide_from_flux(project, &analysis, &options)?;
+    let baseline = baseline::apply(
+        &BaselineArgs::default(),
+        project,
+        &mut analysis,
+        &Selection::default(),
+    );
+    if baseline.is_err() || analysis.fails(Severity::Error) {
+        let step =
+            "fix the errors of `fluxlint check`, or record them with `fluxlint init --force`";
+        files.steps.push(step.into());
+    }
+    files.write("", Some("commit the result"), quiet)
 }
 
 /// Opens the repository. An invalid configuration must not prevent its own replacement, so its
@@ -137,17 +184,21 @@ fn refuse_existing(path: &Path, force: bool) -> Result<(), Error> {
 #[derive(Default)]
 struct Files {
     contents: Vec<(PathBuf, String)>,
+    /// Those that are in the project, by their paths there.
+    in_project: Vec<(String, String)>,
     /// One line per file.
     summary: String,
+    /// The actions that remain before the workflow and the hooks work.
+    steps: Vec<String>,
 }
 
 impl Files {
+    /// Prepares the configuration and the baseline. Also returns the text of the former.
     fn prepare(
         project: &Project,
         plan: &Plan,
         config_path: &Path,
-        options: &RenderOptions<'_>,
-    ) -> Result<Self, Error> {
+    ) -> Result<(Self, String), Error> {
         let (analysis, mut config) = (&plan.analysis, plan.proposal.text.clone());
         let mut name = project
             .extensions()
@@ -160,7 +211,7 @@ impl Files {
             name = Some(unused);
         }
         let mut files = Files::default();
-        let declared = format!(
+        let mut declared = format!(
             "{}, {}",
             count(plan.proposal.entrypoints.len(), "entrypoint", "entrypoints"),
             count(
@@ -169,33 +220,96 @@ impl Files {
                 "external resources"
             ),
         );
+        // The baseline has only the others, so it would not add up to what `check` reported.
+        if plan.resolved_errors > 0 && name.is_some() {
+            declared += &format!(
+                " in place of {}",
+                count(plan.resolved_errors, "error", "errors")
+            );
+        }
         files.add(config_path.into(), config.clone(), &declared);
-        let mut recorded = None;
+        files
+            .in_project
+            .push((baseline::config_name(project).into(), config.clone()));
         if let Some(name) = &name {
             let path = project.resolve(name);
             engine::internal::confine(project, &path)?;
             let text = baseline::record(&path, analysis)?.text();
             files.add(path, text.clone(), &counts(&Triage::of(analysis)));
-            recorded = vfs::normalize(name).ok().map(|name| (name, text));
+            files
+                .in_project
+                .extend(vfs::normalize(name).ok().map(|name| (name.into(), text)));
         }
-        let mut texts = vec![(baseline::config_name(project), config.as_str())];
-        texts.extend(
-            recorded
-                .iter()
-                .map(|(name, text)| (name.as_str(), text.as_str())),
-        );
-        match init::internal::exposure(&project.with_config(&config)?, analysis, options, &texts)? {
+        Ok((files, config))
+    }
+
+    /// Adds the workflow and the hooks.
+    fn integrate(&mut self, planned: Vec<Planned>) {
+        for Planned {
+            path,
+            name,
+            is_new,
+            addition,
+        } in planned
+        {
+            let verb = match addition.text {
+                Some(_) if is_new => "wrote",
+                Some(_) => "extended",
+                None => "kept",
+            };
+            let _ = writeln!(
+                self.summary,
+                "{verb} {}: {}",
+                path.display(),
+                addition.summary
+            );
+            self.steps.extend(addition.steps);
+            if let Some(text) = addition.text {
+                self.in_project
+                    .extend(name.map(|name| (name.into(), text.clone())));
+                self.contents.push((path, text));
+            }
+        }
+    }
+
+    /// Lists the files in `.sourceignore` if Flux would otherwise take them for manifests.
+    fn hide_from_flux(
+        &mut self,
+        project: &Project,
+        analysis: &Analysis,
+        options: &RenderOptions<'_>,
+    ) -> Result<(), Error> {
+        let texts = self.in_project.iter();
+        let texts = Vec::from_iter(texts.map(|(name, text)| (name.as_str(), text.as_str())));
+        match init::internal::exposure(project, analysis, options, &texts)? {
             Exposure::None => {}
             Exposure::Ignorable(text) => {
-                files.add(
+                self.add(
                     project.resolve(SOURCE_IGNORE),
                     text,
                     baseline::IGNORE_REASON,
                 );
             }
-            Exposure::Harmful => return Err(would_stop_flux(config_path)),
+            Exposure::Harmful => return Err(would_stop_flux(project, &texts)),
         }
-        Ok(files)
+        Ok(())
+    }
+
+    /// Writes all files or none. Then prints the summary, `remarks`, and the remaining steps.
+    fn write(self, remarks: &str, last_step: Option<&str>, quiet: bool) -> Result<Outcome, Error> {
+        output::replace_all(&self.contents)?;
+        if quiet {
+            // An unfinished workflow must not look like a finished one.
+            for step in &self.steps {
+                output::eprint(&format!("next: {step}"));
+            }
+            return Ok(Outcome::Clean);
+        }
+        let mut text = self.summary + remarks;
+        for step in self.steps.iter().map(String::as_str).chain(last_step) {
+            let _ = writeln!(text, "next: {step}");
+        }
+        output::write(&text, None).map(|()| Outcome::Clean)
     }
 
     fn add(&mut self, path: PathBuf, text: String, description: &str) {
@@ -204,13 +318,21 @@ impl Files {
     }
 }
 
-fn would_stop_flux(path: &Path) -> Error {
-    Error::new(format!("{} would fail a build of Flux", path.display()))
-        .because("a Kustomization applies every YAML file in the repository's root")
-        .help(format!(
-            "add a kustomization.yaml that lists the manifests, or add `/{}` to {SOURCE_IGNORE}",
-            config::FILE_NAME
-        ))
+fn would_stop_flux(project: &Project, files: &[(&str, &str)]) -> Error {
+    let mut names = Vec::from_iter(files.iter().map(|(name, _)| *name));
+    names.retain(|name| name.ends_with(".yaml") || name.ends_with(".yml"));
+    let paths = names
+        .iter()
+        .map(|name| project.resolve(name).display().to_string());
+    Error::new(format!(
+        "{} would fail a build of Flux",
+        Vec::from_iter(paths).join(" or ")
+    ))
+    .because("a Kustomization applies every YAML file in the repository's root")
+    .help(format!(
+        "add a kustomization.yaml that lists the manifests, or add `/{}` to {SOURCE_IGNORE}",
+        names.join("` and `/")
+    ))
 }
 
 /// Counts the findings that the baseline records.
@@ -245,7 +367,7 @@ fn headline(finding: &Finding, analysis: &Analysis) -> String {
     line.replace(char::is_control, " ")
 }
 
-/// Lists the defects, and names the next step.
+/// Lists the defects and the guessed roots.
 fn outlook(plan: &Plan) -> String {
     let defects = Triage::of(&plan.analysis).defects;
     let mut out = String::new();
@@ -269,12 +391,40 @@ fn outlook(plan: &Plan) -> String {
             "note: `gate: required` ignores the baseline, so these can still fail `check`\n",
         );
     }
-    out.push_str(match plan.proposal.externals {
-        0 => "next: commit the result",
-        _ => "next: review `externals`, which fluxlint assumes to exist, and commit the result",
+    out + &guessed_roots(&plan.analysis).unwrap_or_default()
+}
+
+/// Names the entrypoints that no bootstrap manifest declares.
+fn guessed_roots(analysis: &Analysis) -> Option<String> {
+    let graphs = analysis.graphs().iter().map(|graph| graph.linked());
+    let guessed = graphs.filter(|linked| link::internal::is_root_guessed(linked));
+    let mut names = Vec::from_iter(
+        guessed.map(|linked| match linked.world.entrypoint.as_str() {
+            "" => "`.`".into(),
+            path => format!("`{}`", report::clean(path)),
+        }),
+    );
+    if names.len() > MAX_LISTED {
+        let more = names.split_off(MAX_LISTED).len();
+        names.push(format!("and {more} more"));
+    }
+    (!names.is_empty()).then(|| {
+        format!(
+            "guessed entrypoints, in which a missing object is only a warning: {}; \
+             to confirm or correct them, list every cluster under `entrypoints`\n",
+            names.join(", ")
+        )
+    })
+}
+
+/// Returns the last step after writing a configuration.
+fn commit_step(plan: &Plan) -> String {
+    let mut step = String::from(match plan.proposal.externals {
+        0 => "commit the result",
+        _ => "review `externals`, which fluxlint assumes to exist, and commit the result",
     });
     if plan.analysis.fails(Severity::Warning) {
-        out.push_str("; `fluxlint check --no-baseline` shows the recorded findings");
+        step.push_str("; `fluxlint check --no-baseline` shows the recorded findings");
     }
-    out + "\n"
+    step
 }

@@ -408,3 +408,47 @@ fn a_first_baseline_applies_without_further_steps() {
             .starts_with("# mine\nkubeVersion: '1.33'\n")
     );
 }
+
+#[test]
+fn a_guessed_root_is_named() {
+    let app = kustomization("shop", "wait: true");
+    let dir = tree(&[
+        ("clusters/prod/shop.yaml", &app),
+        ("shop/kustomization.yaml", "resources: []\n"),
+    ]);
+    let (_, printed, _) = run_in(&dir, &["init"]);
+    assert!(
+        printed.contains("only a warning: `clusters/prod`"),
+        "{printed}"
+    );
+    let (_, printed, _) = run_in(&dir, &["init", "--force", "clusters/prod"]);
+    assert!(!printed.contains("guessed"), "{printed}");
+}
+
+#[test]
+fn the_counts_add_up_to_those_of_check() {
+    let dir = with_defect();
+    assert!(run_in(&dir, &["check"]).1.contains("\n2 errors"));
+    let (_, printed, _) = run_in(&dir, &["init"]);
+    assert!(
+        printed.contains("in place of 1 error\n") && printed.contains(": 1 defect"),
+        "{printed}"
+    );
+}
+
+#[test]
+fn fix_counts_what_the_baseline_hides() {
+    let dir = with_defect();
+    dir.write(
+        "cluster/shop.yaml",
+        kustomization("shop", "dependsOn: [{name: flux-sytsem}]"),
+    );
+    let fix = || run_in(&dir, &["check", "--fix", "--dry-run"]).2;
+    assert!(!fix().contains("baseline"));
+    run(&dir, &["init"]).success();
+    assert!(
+        fix().contains("the fixes of 1 finding in the baseline"),
+        "{}",
+        fix()
+    );
+}

@@ -42,6 +42,7 @@ mod graph;
 mod images;
 mod import;
 mod init;
+mod init_ci;
 mod job_log;
 mod kinds;
 mod kustomize;

@@ -53,7 +53,7 @@ pub fn theme(colour: &str) -> String {
 }
 
 /// Asserts that a linter, if it is installed, accepts the arguments.
-fn lint(program: &str, args: &[&str]) {
+pub fn lint(program: &str, args: &[&str]) {
     if let Some(program) = testkit::program(program) {
         let output = Command::new(program)
             .args(args)
