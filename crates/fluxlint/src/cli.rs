@@ -19,6 +19,7 @@ mod file;
 mod graph;
 mod help;
 mod import;
+mod init;
 mod lsp;
 mod merge;
 mod netpol;
@@ -42,6 +43,7 @@ pub use deploy::{DeployArgs, DeployFormat};
 pub use diff::{DiffArgs, DiffFormat};
 pub use graph::{GraphArgs, GraphFormat};
 pub use import::ImportArgs;
+pub use init::{InitArgs, Service};
 pub use lsp::LspArgs;
 pub use merge::MergeArgs;
 pub use netpol::{NetpolArgs, NetpolFormat};
@@ -56,7 +58,7 @@ pub use validate::ValidateArgs;
 pub use verdict::{Gate, VerdictArgs};
 pub use why::{WhyArgs, WhyFormat};
 
-/// Check whether a Flux repository converges, and what a change does to the running cluster.
+/// Report what a change to a Flux repository will break, delete or restart.
 #[derive(Parser)]
 #[command(name = "fluxlint", version)]
 pub struct Cli {
@@ -74,10 +76,10 @@ pub struct Cli {
 
 #[derive(Subcommand)]
 pub enum Command {
-    /// Check whether a repository converges.
-    Check(CheckArgs),
     /// Answer whether a change is safe, and show only what it causes.
     Review(ReviewArgs),
+    /// Check whether a repository converges.
+    Check(CheckArgs),
     /// Merge the JSON reports of `check --shard` or `review --shard` into one.
     Merge(MergeArgs),
     /// Show how a change affects the rendered objects and the running cluster.
@@ -87,6 +89,11 @@ pub enum Command {
     /// Give each Kustomization a verdict, and write the evidence for `reconcile`.
     Verdict(VerdictArgs),
     /// Request that Flux reconciles the validated Kustomizations now, in dependency order.
+    ///
+    /// Exits with 0 if everything that was accepted is ready or suspended, and no verdict is Fail.
+    /// Exits with 1 if a verdict is Fail, a component is not ready at the validated revision, or
+    /// everything was declined. Exits with 2 for invalid arguments, the wrong cluster, missing
+    /// permissions or an unreachable API server, and with 130 or 143 after SIGINT or SIGTERM.
     #[cfg(feature = "cluster")]
     Reconcile(ReconcileArgs),
     /// Estimate the time until everything is ready, and show the critical path.
@@ -96,28 +103,25 @@ pub enum Command {
     /// Show where a field of an object comes from, or what a line of a file affects.
     Why(WhyArgs),
     /// Run the language server, for an editor.
+    ///
+    /// For scripts, the request `fluxlint/synchronize` is answered once the diagnostics of all
+    /// earlier edits have been sent.
     Lsp(LspArgs),
     /// Compare fluxlint's rendering with the upstream programs on PATH.
+    ///
+    /// It uses `helm`, and the first available of `kustomize`, `flux build kustomization` and
+    /// `kubectl kustomize`. They read a copy of the files with plugins disabled, so nothing from the
+    /// repository is executed.
     Verify(VerifyArgs),
     /// Draw the dependency graph.
     Graph(GraphArgs),
     /// Generate NetworkPolicies, and check the existing ones.
     Netpol(NetpolArgs),
-    /// Convert manifests, a kustomization or a HelmRelease to a package.
-    Import(ImportArgs),
-    /// Compile a cluster of packages to sealed manifests or a Flux tree.
-    Build(BuildArgs),
-    /// Check a cluster file, then apply it in dependency order.
-    #[cfg(feature = "cluster")]
-    Deploy(DeployArgs),
-    /// Run or install the operator, which deploys Activations and corrects drift.
-    #[cfg(feature = "cluster")]
-    Operator(OperatorArgs),
     /// Build a directory as `kustomize build` does.
     Kustomize(KustomizeArgs),
     /// Render a chart as `helm template` does.
     Template(Box<TemplateArgs>),
-    /// Declare external resources and record a baseline, so that `check` passes.
+    /// Make `check` pass, and add fluxlint to CI and to Git hooks.
     Init(InitArgs),
     /// Print the documentation of a rule, or list all rules.
     Explain(ExplainArgs),
@@ -139,6 +143,16 @@ pub enum Command {
     Completions(CompletionsArgs),
     /// Print the manual page of fluxlint or of a command.
     Man(ManArgs),
+    /// Convert manifests, a kustomization or a HelmRelease to a package.
+    Import(ImportArgs),
+    /// Compile a cluster of packages to sealed manifests or a Flux tree.
+    Build(BuildArgs),
+    /// Check a cluster file, then apply it in dependency order.
+    #[cfg(feature = "cluster")]
+    Deploy(DeployArgs),
+    /// Run or install the operator, which deploys Activations and corrects drift.
+    #[cfg(feature = "cluster")]
+    Operator(OperatorArgs),
 }
 
 /// Flags that select the repository, the revision and the configuration.
@@ -268,7 +282,7 @@ pub struct ReportArgs {
 }
 
 /// Flags that suppress existing findings.
-#[derive(Args)]
+#[derive(Args, Default)]
 pub struct BaselineArgs {
     /// Suppress the findings recorded in this file. Stale entries are reported. Default:
     /// `baseline` in the configuration.
@@ -293,38 +307,6 @@ pub struct BaselineArgs {
     /// recorded size, so they can miss a new member; --write-baseline upgrades them.
     #[arg(long)]
     pub update_baseline: bool,
-}
-
-#[derive(Args)]
-pub struct InitArgs {
-    /// The root directory of each cluster, as passed to `flux bootstrap --path`. Default: the
-    /// discovered entrypoints.
-    #[arg(value_name = "ENTRYPOINT")]
-    pub entrypoints: Vec<String>,
-
-    /// The repository. Default: the one that contains the current directory.
-    #[arg(long, value_name = "DIR")]
-    pub repo: Option<PathBuf>,
-
-    /// A configuration whose settings, such as mirrors and versions, are used and copied.
-    /// Default: the existing .fluxlint.yaml.
-    #[arg(long, value_name = "FILE")]
-    pub config: Option<PathBuf>,
-
-    /// Print the configuration, and write neither it nor a baseline.
-    #[arg(long, visible_alias = "dry-run", conflicts_with = "force")]
-    pub stdout: bool,
-
-    /// Add to an existing configuration, and record its baseline again.
-    ///
-    /// Entries and comments are kept. A top-level key that is invalid, or that --config sets
-    /// differently, is commented out, and entrypoints that do not exist or that you did not pass are
-    /// removed, each with a warning.
-    #[arg(long)]
-    pub force: bool,
-
-    #[command(flatten)]
-    pub network: NetworkArgs,
 }
 
 #[derive(Args)]

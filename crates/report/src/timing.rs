@@ -173,6 +173,12 @@ impl Text<'_> {
 
     fn notes(&mut self, timing: &Timing) {
         let mut notes = Vec::new();
+        // Unlike "at most", hours "or more" read like a prediction.
+        if !timing.complete {
+            notes.push(
+                "a sum of timeouts, not an estimate: a healthy cluster is much faster".into(),
+            );
+        }
         if timing.assumptions > 0 {
             notes.push(format!(
                 "these times apply{} (`fluxlint check -v` lists them)",

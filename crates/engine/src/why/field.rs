@@ -1,6 +1,6 @@
 //! Traces a field of a rendered object back to the lines that decide its value.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::{EcoString, eco_format};
 use flux::internal::{Layer, Probe, TemplateLine, field_at};
@@ -9,7 +9,7 @@ use model::internal::{ValuePath, display_path, without_placeholders};
 use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use yaml::{Limits, Location, Node, Span};
 
-use super::{Unseen, edit, read, render_edited, unseen, variables};
+use super::{Unseen, edit, name, read, render_edited, unseen, variables};
 use crate::{Error, Project, RenderOptions, Snapshot};
 
 /// The maximum number of patches that are peeled off a field.
@@ -20,6 +20,8 @@ const MAX_NAMED: usize = 3;
 
 /// The sources of a field in all clusters.
 pub struct Origins {
+    /// The full name of the object.
+    pub object: String,
     /// The sources in each rendered object.
     pub found: Vec<Origin>,
     /// What may also apply the object, but is not rendered.
@@ -67,7 +69,8 @@ pub enum Role {
     Unknown,
 }
 
-/// Returns the sources of a field of every object with this `Kind/namespace/name`.
+/// Returns the sources of a field of every object with this `Kind/namespace/name`, which may be
+/// abbreviated. Without a field, returns the files that make up the object.
 ///
 /// # Errors
 ///
@@ -75,9 +78,11 @@ pub enum Role {
 pub fn origins(
     project: &Project,
     options: &RenderOptions<'_>,
-    (name, field): (&str, &str),
+    (name, field): (&str, Option<&str>),
 ) -> Result<(Snapshot, Origins), Error> {
     let snapshot = project.render(options)?;
+    let full_name = name::complete(&snapshot, name)?;
+    let name = full_name.as_str();
     let (mut found, mut matches, mut failure) = (Vec::new(), Vec::new(), None);
     for entrypoint in snapshot.entrypoints() {
         let tracer = Tracer {
@@ -90,14 +95,17 @@ pub fn origins(
             let objects = component.objects().iter();
             for object in objects.filter(|it| it.identity.to_string().eq_ignore_ascii_case(name)) {
                 matches.push((component, &**object));
+                let Some(field) = field else {
+                    found.push(tracer.files(component, object));
+                    continue;
+                };
                 match resolve(&object.node, field, Vec::new()) {
                     Ok(path) => found.extend(tracer.origin((id, component), object, &path)),
                     Err(help) => {
                         let help = snapshot.redactor().message(&help).into_owned();
-                        failure = Some(
-                            Error::new(format!("{name} has no single value at `{field}`"))
-                                .help(help),
-                        );
+                        let message = format!("{name} has no single value at `{field}`");
+                        failure =
+                            Some(Error::new(snapshot.redactor().message(&message)).help(help));
                     }
                 }
             }
@@ -109,7 +117,14 @@ pub fn origins(
     let steps = found.iter().flat_map(|origin| &origin.steps);
     let files = steps.filter_map(|step| Some(step.location.clone()?.0));
     let unseen = unseen::of_objects(project, &snapshot, &matches, files.collect());
-    Ok((snapshot, Origins { found, unseen }))
+    Ok((
+        snapshot,
+        Origins {
+            object: full_name,
+            found,
+            unseen,
+        },
+    ))
 }
 
 fn unknown_object(snapshot: &Snapshot, name: &str) -> Error {
@@ -213,6 +228,21 @@ fn resolve(node: &Node, rest: &str, mut path: ValuePath) -> Result<ValuePath, St
     resolve(child, rest, path)
 }
 
+/// Visits the scalars below a node, with their paths.
+fn each_scalar(node: &Node, path: &mut ValuePath, visit: &mut dyn FnMut(&[EcoString], &Node)) {
+    if node.is_scalar() {
+        return visit(path, node);
+    }
+    let entries = node.entries().iter();
+    let entries = entries.filter_map(|it| Some((it.key.text()?.clone(), &it.value)));
+    let items = node.items().iter().enumerate();
+    for (step, child) in entries.chain(items.map(|(at, it)| (eco_format!("[{at}]"), it))) {
+        path.push(step);
+        each_scalar(child, path, visit);
+        path.pop();
+    }
+}
+
 struct Tracer<'a> {
     project: &'a Project,
     options: &'a RenderOptions<'a>,
@@ -302,6 +332,46 @@ impl Tracer<'_> {
             value: (node.text().filter(|_| !is_data && !chain.is_secret)).map(|text| redact(text)),
             steps: chain.steps,
         })
+    }
+
+    /// Lists the template of an object, and each file that sets some of its fields.
+    fn files(&self, component: &Component, object: &Object) -> Origin {
+        let redact = |text: &str| self.snapshot.redactor().message(text).into_owned();
+        let mut chain = Chain::default();
+        let own = self.locate(object.node.span);
+        if let Some(template) = &object.template {
+            chain.push(Role::Template, redact(&template.path), None);
+            chain.push(Role::Set, "the release", self.locate(component.span()));
+        } else if own.is_some() {
+            chain.push(Role::Set, "the manifest", own.clone());
+        }
+        // The first field that each other file sets, and the number of them.
+        let mut others: BTreeMap<EcoString, (Location, ValuePath, usize)> = BTreeMap::new();
+        each_scalar(&object.node, &mut Vec::new(), &mut |path, node| {
+            let is_own = |at: &Location| match &object.template {
+                Some(_) => node.span == object.node.span,
+                None => own.as_ref().is_some_and(|own| own.file == at.file),
+            };
+            if let Some(at) = self.locate(node.span).filter(|at| !is_own(at)) {
+                others
+                    .entry(at.file.clone())
+                    .or_insert_with(|| (at, path.to_vec(), 0))
+                    .2 += 1;
+            }
+        });
+        for (at, path, fields) in others.into_values() {
+            let mut text = redact(&display_path(&path));
+            if fields > 1 {
+                text += &format!(" and {} more", fields - 1);
+            }
+            chain.push(Role::Set, text, Some(at));
+        }
+        Origin {
+            entrypoint: self.entrypoint.entrypoint.to_string(),
+            component: redact(&component.key.to_string()),
+            value: None,
+            steps: chain.steps,
+        }
     }
 
     fn parent(&self, component: &Component) -> Option<&Component> {

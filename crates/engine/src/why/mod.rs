@@ -6,6 +6,7 @@
 mod edit;
 mod field;
 mod line;
+mod name;
 mod unseen;
 pub(crate) mod variables;
 

@@ -4,6 +4,7 @@ use std::ffi::OsStr;
 use std::path::Path;
 
 use clap::error::ErrorKind;
+use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, CommandFactory, FromArgMatches};
 
 use super::{Cli, Command, help};
@@ -26,6 +27,8 @@ const EXTENSIONS: [(&str, &[&str]); 10] = [
     ("yml", &["yaml"]),
 ];
 
+const DRAWINGS: [&str; 3] = ["svg", "dot", "mermaid"];
+
 /// Returns the definition of the command line.
 pub fn definition() -> clap::Command {
     help::arrange(Cli::command().mut_subcommands(with_entrypoint_flag))
@@ -38,7 +41,13 @@ pub fn parse() -> Cli {
         let message = format!("long flags need two dashes; did you mean `-{flag}`?");
         root.error(ErrorKind::UnknownArgument, message).exit();
     }
-    let matches = root.get_matches_mut();
+    let mut matches = root.get_matches_mut();
+    if let Some((name, format)) = implied_format(&root, &matches) {
+        root = definition().mut_subcommand(name, |command| {
+            command.mut_arg("format", |flag| flag.default_value(format))
+        });
+        matches = root.get_matches_mut();
+    }
     let mut cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     if let Some((name, matches)) = matches.subcommand() {
         if let Some(entrypoints) = cli.command.entrypoints() {
@@ -51,6 +60,28 @@ pub fn parse() -> Cli {
         }
     }
     cli
+}
+
+/// Returns the command, and the format that the extension of a drawing selects without `--format`.
+/// Other files keep the default format, because scripts may rely on it.
+fn implied_format(root: &clap::Command, matches: &ArgMatches) -> Option<(String, &'static str)> {
+    let (name, matches) = matches.subcommand()?;
+    let mut flags = root.find_subcommand(name)?.get_arguments();
+    let offered = flags
+        .find(|it| it.get_id() == "format")?
+        .get_possible_values();
+    if matches.value_source("format") != Some(ValueSource::DefaultValue) {
+        return None;
+    }
+    let file = matches.try_get_raw("output").ok()??.next()?;
+    let extension = Path::new(file).extension()?;
+    let (_, fitting) = EXTENSIONS
+        .iter()
+        .find(|it| extension.eq_ignore_ascii_case(it.0))?;
+    let format = *fitting.first()?;
+    let is_drawing = name == "graph" || DRAWINGS.contains(&format);
+    let is_offered = offered.iter().any(|it| it.matches(format, false));
+    (is_drawing && is_offered).then(|| (name.into(), format))
 }
 
 /// Returns an argument such as `-offline`, as Go programs take it. It would mean `-o ffline`.

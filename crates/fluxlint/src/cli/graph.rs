@@ -17,7 +17,7 @@ pub struct GraphArgs {
     #[command(flatten)]
     pub repo: RepoArgs,
 
-    /// The output format.
+    /// The output format, unless the extension of --output selects one.
     #[arg(long, value_enum, default_value_t)]
     pub format: GraphFormat,
 

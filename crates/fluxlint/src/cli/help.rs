@@ -4,17 +4,22 @@ use std::fmt::Write;
 
 use clap::Command;
 
-/// The commands that are listed with their summaries. All others are only named.
-const GROUPS: [(&str, &str); 5] = [
-    ("Everyday commands", "check review diff init explain"),
+/// The commands for Flux repositories that are listed with their summaries. Others are only named.
+const GROUPS: [(&str, &str); 4] = [
+    ("Everyday commands", "review check diff init explain"),
     (
         "Inspect a repository",
         "render why graph timing netpol validate",
     ),
     ("Automate", "comment merge verdict reconcile vendor"),
-    ("Packages", "import build deploy operator"),
     ("Set up", "lsp completions cache"),
 ];
+
+/// The second part, as in the manual.
+const PACKAGES: (&str, &str) = (
+    "Packages, another way to write a cluster (nothing above needs them)",
+    "import build deploy operator",
+);
 
 /// The headings of flags, in order. The flags that are specific to a command precede them.
 const HEADINGS: [(&str, &str); 6] = [
@@ -47,27 +52,36 @@ pub(super) fn arrange(root: Command) -> Command {
 }
 
 fn list(root: &Command) -> String {
-    let styles = root.get_styles();
-    let (header, literal) = (styles.get_header(), styles.get_literal());
-    let mut text = String::new();
-    for (title, names) in GROUPS {
-        let _ = writeln!(text, "\n{header}{title}:{header:#}");
-        // Some commands depend on a feature.
-        for command in names.split(' ').filter_map(|it| root.find_subcommand(it)) {
-            let about = command.get_about().cloned().unwrap_or_default();
-            let name = command.get_name();
-            let _ = writeln!(text, "  {literal}{name:12}{literal:#} {about}");
-        }
-    }
-    let is_listed = |name: &str| GROUPS.iter().any(|it| it.1.split(' ').any(|it| it == name));
+    let header = root.get_styles().get_header();
+    let first = String::from_iter(GROUPS.map(|it| group(root, it)));
+    let second = group(root, PACKAGES);
+    let listed = Vec::from_iter(
+        GROUPS
+            .iter()
+            .chain([&PACKAGES])
+            .flat_map(|it| it.1.split(' ')),
+    );
     let names = root.get_subcommands().map(Command::get_name);
-    let others = Vec::from_iter(names.filter(|name| !is_listed(name))).join(", ");
+    let others = Vec::from_iter(names.filter(|name| !listed.contains(name))).join(", ");
     format!(
-        "{text}\n{header}Other commands:{header:#}\n  {others}\n\n\
+        "{first}\n{header}Other commands:{header:#}\n  {others}\n{second}\n\
          {header}Options:{header:#}\n{{options}}\n\n\
          `fluxlint help COMMAND` describes a command. \
          Exit status: 0 success, 1 findings, 2 the command could not run."
     )
+}
+
+fn group(root: &Command, (title, names): (&str, &str)) -> String {
+    let styles = root.get_styles();
+    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let mut text = format!("\n{header}{title}:{header:#}\n");
+    // Some commands depend on a feature.
+    for command in names.split(' ').filter_map(|it| root.find_subcommand(it)) {
+        let about = command.get_about().cloned().unwrap_or_default();
+        let name = command.get_name();
+        let _ = writeln!(text, "  {literal}{name:12}{literal:#} {about}");
+    }
+    text
 }
 
 fn with_headings(mut command: Command) -> Command {

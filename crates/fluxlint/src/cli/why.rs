@@ -8,11 +8,13 @@ use super::{RepoArgs, file};
 
 #[derive(Args)]
 pub struct WhyArgs {
-    /// An object, such as `Deployment/shop/web`, or a line, such as `apps/shop/values.yaml:12`.
+    /// An object, such as `Deployment/shop/web` or `deploy/web`, or a line, such as
+    /// `apps/shop/values.yaml:12`.
     #[arg(value_name = "OBJECT|FILE:LINE")]
     pub subject: String,
 
-    /// The field of the object, such as `spec.template.spec.containers[name=web].image`.
+    /// The field of the object, such as `spec.template.spec.containers[name=web].image`. Default:
+    /// list the files that make up the object.
     pub field: Option<String>,
 
     /// Look only at this entrypoint. Can be repeated.

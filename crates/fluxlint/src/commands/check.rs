@@ -1,6 +1,6 @@
 //! `fluxlint check`: renders, analyses and reports.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
 use engine::internal::{Analyses, Budget, FixOptions, Fixed, Focus};
@@ -38,6 +38,8 @@ struct Check<'a> {
     render_options: RenderOptions<'static>,
     rules: Selection,
     quiet: bool,
+    /// The number of findings with a fix that the baseline keeps from `--fix`.
+    baselined_fixes: OnceLock<usize>,
 }
 
 /// The result of a check.
@@ -63,6 +65,7 @@ impl<'a> Check<'a> {
             render_options,
             rules,
             quiet,
+            baselined_fixes: OnceLock::new(),
         })
     }
 }
@@ -124,9 +127,18 @@ impl Check<'_> {
             options.entrypoints = vec![file];
             complete.extend(analyse(unfiltered.as_ref().unwrap_or(head), options).ok());
         }
+        let select = |analysis: &mut Analysis| {
+            engine::internal::select_findings(analysis, &self.rules);
+            focus.narrow(analysis);
+        };
+        let mut all = selected.clone();
         baseline::apply(&self.args.baseline, head, &mut selected, &self.rules)?;
-        engine::internal::select_findings(&mut selected, &self.rules);
-        focus.narrow(&mut selected);
+        select(&mut selected);
+        // Only the first analysis is of the files as they are.
+        self.baselined_fixes.get_or_init(|| {
+            select(&mut all);
+            fix::count_fixable(&all).saturating_sub(fix::count_fixable(&selected))
+        });
         Ok(Analyses { selected, complete })
     }
 
@@ -139,6 +151,7 @@ impl Check<'_> {
             is_dry_run: self.args.dry_run,
             verbose: self.args.verbose,
             quiet: self.quiet,
+            baselined: self.baselined_fixes.get().copied().unwrap_or_default(),
         };
         let outcome = if self.args.dry_run {
             let passes =

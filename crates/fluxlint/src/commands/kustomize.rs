@@ -44,7 +44,9 @@ fn refuse_programs(args: &KustomizeArgs) -> Result<(), Error> {
 
 /// Returns the canonical path, because bases can be anywhere in the file system.
 fn absolute(directory: &Path) -> Result<PathBuf, Error> {
-    directory.canonicalize().map_err(|error| {
+    // Only the paths inside kustomizations must have the case of their files.
+    let stored = |path: PathBuf| vfs::internal::stored_path(Path::new(""), &path);
+    directory.canonicalize().map(stored).map_err(|error| {
         Error::new(format!("cannot read the directory {}", directory.display()))
             .because(error)
             .help("pass a directory that contains a kustomization.yaml")

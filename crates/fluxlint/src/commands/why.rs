@@ -29,18 +29,6 @@ pub fn run(args: &WhyArgs, quiet: bool) -> Result<Outcome, Error> {
         let mut options = options.clone();
         options.cache.get_or_insert_default();
         match (&args.field, line) {
-            (Some(field), _) => {
-                let (snapshot, origins) = origins(&project, &options, (&args.subject, field))?;
-                let text = origins_text(&format!("{} {field}", args.subject), &origins.found)
-                    + &unseen_text(
-                        "\nnot known, because they may apply it but are not rendered",
-                        &origins.unseen,
-                    );
-                let all = Vec::from_iter(origins.found.iter().map(origin_json));
-                let json = json!({"version": VERSION, "object": args.subject, "field": field, "origins": all});
-                let json = with_unknown(json, &[], &origins.unseen);
-                Ok((snapshot, text, json))
-            }
             (None, Some((file, line))) => {
                 let file = in_repository(&project, file);
                 let (snapshot, found) = effects(&project, &options, (&file, line))?;
@@ -53,13 +41,23 @@ pub fn run(args: &WhyArgs, quiet: bool) -> Result<Outcome, Error> {
                     json,
                 ))
             }
-            (None, None) => Err(Error::new(format!(
-                "`{}` needs a field or a line number",
-                args.subject
-            ))
-            .help(
-                "write `why Deployment/shop/web spec.replicas` or `why apps/shop/values.yaml:12`",
-            )),
+            (None, None) if project.tree().probe(&in_repository(&project, &args.subject)).is_some() => {
+                Err(Error::new(format!("`{}` needs a line number", args.subject))
+                    .help("write `why apps/shop/values.yaml:12`, or name an object, as in `why deploy/web`"))
+            }
+            (field, _) => {
+                let field = field.as_deref();
+                let (snapshot, origins) = origins(&project, &options, (&args.subject, field))?;
+                let text = origins_text(&origins.object, field, &origins.found)
+                    + &unseen_text(
+                        "\nnot known, because they may apply it but are not rendered",
+                        &origins.unseen,
+                    );
+                let all = Vec::from_iter(origins.found.iter().map(origin_json));
+                let json = json!({"version": VERSION, "object": origins.object, "field": field, "origins": all});
+                let json = with_unknown(json, &[], &origins.unseen);
+                Ok((snapshot, text, json))
+            }
         }
     })?;
     output::protect(&snapshot);
@@ -162,17 +160,17 @@ fn cluster(entrypoint: &str) -> String {
     .into_owned()
 }
 
-fn origins_text(subject: &str, origins: &[Origin]) -> String {
+fn origins_text(object: &str, field: Option<&str>, origins: &[Origin]) -> String {
     let mut text = String::new();
     for origin in origins {
         let value = origin.value.as_deref().map_or("(hidden)".into(), shortened);
+        let heading = match field {
+            Some(field) => format!("{} {}: {value}", clean(object), clean(field)),
+            None => clean(object).into_owned(),
+        };
         let gap = if text.is_empty() { "" } else { "\n" };
         let (owner, cluster) = (clean(&origin.component), cluster(&origin.entrypoint));
-        let _ = writeln!(
-            text,
-            "{gap}{}: {value}\n  applied by  {owner} in {cluster}",
-            clean(subject)
-        );
+        let _ = writeln!(text, "{gap}{heading}\n  applied by  {owner} in {cluster}");
         for step in &origin.steps {
             let label = match step.role {
                 Role::Key => "values key",

@@ -48,12 +48,14 @@ fn commands() -> Vec<String> {
     let help = printed(&["--help"]);
     let (_, list) = help.split_once("Everyday commands:").expect("the groups");
     let (list, _) = list.split_once("Options:").expect("the options");
-    let (groups, others) = list.split_once("Other commands:").expect("the rest");
-    let names = groups.lines().filter(|line| line.starts_with("  "));
-    (names.filter_map(|line| line.split_whitespace().next()))
-        .chain(others.split(',').map(str::trim))
-        .map(Into::into)
-        .collect()
+    let (groups, rest) = list.split_once("Other commands:").expect("the rest");
+    let (others, packages) = rest.split_once("Packages").expect("the second part");
+    let names = |part: &str| {
+        let lines = part.lines().filter(|line| line.starts_with("  "));
+        Vec::from_iter(lines.filter_map(|line| Some(line.split_whitespace().next()?.to_owned())))
+    };
+    let others = others.split(',').map(|name| name.trim().to_owned());
+    [names(groups), others.collect(), names(packages)].concat()
 }
 
 fn printed(args: &[&str]) -> String {
@@ -156,8 +158,11 @@ fn the_commands_are_documented() {
 }
 
 #[test]
-fn everyday_commands_come_first() {
-    assert_eq!(commands()[..2], ["check", "review"]);
+fn review_comes_first_and_packages_last() {
+    let commands = commands();
+    assert_eq!(commands[..2], ["review", "check"]);
+    let mut packages = commands.iter().skip_while(|it| *it != "import");
+    assert!(packages.all(|it| ["import", "build", "deploy", "operator"].contains(&it.as_str())));
 }
 
 #[test]

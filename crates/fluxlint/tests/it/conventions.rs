@@ -48,10 +48,19 @@ fn an_extension_that_contradicts_the_format_gets_a_hint() {
     let repo = repository();
     let hint = |args: &[&str]| run_in(&repo, &[args, &["cluster", "-q"]].concat()).2;
     assert_eq!(
-        hint(&["graph", "-o", "g.svg"]),
+        hint(&["graph", "-o", "g.svg", "--format", "dot"]),
         "warning: g.svg is written as dot; did you mean `--format svg`?\n"
     );
     assert!(repo.read("g.svg").contains("digraph"));
+    for (command, file, start) in [
+        ("graph", "g.svg", "<svg"),
+        ("graph", "g.HTML", "<html"),
+        ("timing", "t.svg", "<svg"),
+        ("graph", "g.txt", "digraph"),
+    ] {
+        assert_eq!(hint(&[command, "-o", file]), "");
+        assert!(repo.read(file).contains(start), "{file}");
+    }
     assert!(hint(&["check", "-o", "r.HTML"]).contains("`--format html`"));
     assert_eq!(hint(&["check", "-o", "r.json", "--format", "sarif"]), "");
     assert_eq!(hint(&["check", "-o", "r.txt"]), "");
@@ -85,4 +94,63 @@ fn a_name_that_is_ambiguous_in_one_cluster_is_refused() {
         !succeeded && error.contains("default/flux-system or"),
         "{error}"
     );
+}
+
+#[test]
+fn diff_takes_a_component_with_those_that_it_applies() {
+    let child = |name: &str| {
+        let spec = ROOT.split("---").next().unwrap();
+        let spec = spec.replacen("name: flux-system", &format!("name: {name}"), 1);
+        spec.replace("./cluster", &format!("./apps/{name}"))
+    };
+    let map = |name: &str, value: &str| {
+        format!(
+            "{{apiVersion: v1, kind: ConfigMap, metadata: {{name: {name}, namespace: default}}, data: {{a: {value}}}}}"
+        )
+    };
+    let repo = tree(&[
+        ("cluster/root.yaml", ROOT),
+        ("cluster/shop.yaml", &child("shop")),
+        ("cluster/mail.yaml", &child("mail")),
+        ("apps/shop/cart.yaml", &child("cart")),
+        ("apps/cart/map.yaml", &map("cart", "old")),
+        ("apps/mail/map.yaml", &map("mail", "old")),
+    ]);
+    repo.commit();
+    repo.write("apps/cart/map.yaml", map("cart", "new"));
+    for name in ["shop", "flux-system/cart", "cluster"] {
+        let (_, text, error) = run_in(&repo, &["diff", name]);
+        assert!(text.contains("ConfigMap/default/cart"), "{text}{error}");
+    }
+    assert!(run_in(&repo, &["diff", "mail", "--exit-code"]).0);
+    let (is_success, _, error) = run_in(&repo, &["diff", "shpo"]);
+    assert!(
+        !is_success && error.contains("no directory `shpo`"),
+        "{error}"
+    );
+}
+
+#[test]
+fn review_counts_no_existing_finding_that_check_does_not_list() {
+    let repo = tree(&[(
+        "cluster/root.yaml",
+        &ROOT.replace("  retryInterval: 1m\n", ""),
+    )]);
+    let app = ROOT
+        .split("---")
+        .next()
+        .unwrap()
+        .replace("  retryInterval: 1m\n", "");
+    let app = app
+        .replacen("name: flux-system", "name: app", 1)
+        .replace("10m", "1h");
+    repo.write("cluster/app.yaml", app.replace("./cluster", "./app"));
+    repo.write("app/kustomization.yaml", "resources: []\n");
+    repo.commit();
+    assert!(run_in(&repo, &["check"]).1.contains("timing warning"));
+    let review = || run_in(&repo, &["review", "--base", "HEAD"]).1;
+    assert!(!review().contains("existing finding"), "{}", review());
+    repo.write(".fluxlint.yaml", "rules: {FL-T007: warning}\n");
+    repo.commit();
+    assert!(review().contains("existing finding"), "{}", review());
 }

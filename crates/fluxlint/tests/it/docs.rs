@@ -140,3 +140,64 @@ fn the_index_lists_every_page() {
         );
     }
 }
+
+/// Returns the words after `fluxlint` in each command of a page, up to the end of its code.
+#[cfg(feature = "cluster")]
+fn commands(page: &str) -> Vec<Vec<&str>> {
+    let mut commands = Vec::new();
+    for (at, start) in page.match_indices("fluxlint ") {
+        let before = page[..at].rsplit('\n').next().unwrap_or_default();
+        let rest = &page[at + start.len()..];
+        let is_inline = before.matches('`').count() % 2 == 1 && before.ends_with('`');
+        let is_in_block = page[..at].matches("```").count() % 2 == 1 || before.starts_with("    ");
+        let starts_command = matches!(before.trim(), "" | "$") || before.ends_with("| ");
+        if is_inline || is_in_block && starts_command {
+            // A backslash continues the line.
+            let is_end = |(at, c): &(usize, char)| {
+                "`|#".contains(*c) || *c == '\n' && !rest[..*at].ends_with('\\')
+            };
+            let end = rest
+                .char_indices()
+                .find(is_end)
+                .map_or(rest.len(), |it| it.0);
+            commands.push(rest[..end].split_whitespace().collect());
+        }
+    }
+    commands
+}
+
+/// The manual also describes the commands that need the feature.
+#[cfg(feature = "cluster")]
+#[test]
+fn commands_and_their_flags_exist() {
+    let mut helps = std::collections::BTreeMap::new();
+    let mut flags = 0;
+    for page in pages() {
+        let text = std::fs::read_to_string(&page).unwrap();
+        for words in commands(&text) {
+            let depth = match words[..] {
+                [] | ["help", ..] => continue,
+                [first, ..] if first.starts_with('-') => 0,
+                ["cache" | "config" | "contract", _, ..] | ["operator", "install", ..] => 2,
+                _ => 1,
+            };
+            let help = helps.entry(words[..depth].join(" ")).or_insert_with(|| {
+                let output = fluxlint(&words[..depth]).arg("--help").output().unwrap();
+                assert!(output.status.success(), "{}: {words:?}", page.display());
+                String::from_utf8(output.stdout).unwrap()
+            });
+            for word in words
+                .iter()
+                .filter(|it| it.starts_with('-') && it.len() > 1)
+            {
+                let flag = word.split('=').next().unwrap();
+                // Descriptions also mention the flags of other commands.
+                let declarations = help.lines().map(str::trim).filter(|it| it.starts_with('-'));
+                let mut names = declarations.flat_map(|it| it.split([' ', ',', '[']).take(3));
+                assert!(names.any(|it| it == flag), "{}: {words:?}", page.display());
+                flags += 1;
+            }
+        }
+    }
+    assert!(flags > 50, "{flags} flags");
+}

@@ -162,14 +162,15 @@ fn a_wrong_question_gets_a_remedy() {
     let repo = clusters();
     for (args, expected) in [
         (
-            &["ConfigMap/app", "data.pin"][..],
+            &["ConfigMap/other/app", "data.pin"][..],
             "did you mean ConfigMap/default/app?",
         ),
         (
             &["ConfigMap/default/app", "data"],
             "has the keys example.org/url, pin",
         ),
-        (&["ConfigMap/default/app"], "needs a field or a line number"),
+        (&["app/all.yaml"], "needs a line number"),
+        (&["svc/app"], "no component renders svc/app"),
         (&["app/all.yaml:7"], "sets nothing"),
         (&["app/all.yaml:0"], "has no line 0"),
         (&["../outside.yaml:1"], "no text file"),
@@ -229,4 +230,36 @@ fn a_suspended_manifest_of_the_same_object_is_named() {
         &run(&repo, "why Secret/default/other type", false),
         "not rendered: `flux-system/apps`",
     );
+}
+
+#[test]
+fn an_object_can_be_named_as_for_kubectl() {
+    let repo = clusters();
+    let answer = |name| run_in(&repo, &["why", name, "metadata.name"]);
+    for name in ["cm/app", "configmaps/default/app", "ConfigMap/app"] {
+        assert_eq!(answer(name), answer("ConfigMap/default/app"));
+    }
+    let twin = "{apiVersion: v1, kind: ConfigMap, metadata: {name: app, namespace: flux-system}}";
+    repo.write("app/twin.yaml", twin);
+    let choices = "ConfigMap/default/app, ConfigMap/flux-system/app";
+    assert!(answer("cm/app").2.contains(choices));
+}
+
+#[test]
+fn an_object_without_a_field_lists_its_files() {
+    let repo = clusters();
+    repo.write(
+        "app/kustomization.yaml",
+        "resources: [all.yaml]\npatches: [{path: patch.yaml}]",
+    );
+    let patch = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: app, namespace: default}\ndata: {more: a}";
+    repo.write("app/patch.yaml", patch);
+    let (_, text, error) = run_in(&repo, &["why", "cm/app"]);
+    assert!(
+        text.contains("app/all.yaml:1  the manifest\n"),
+        "{text}{error}"
+    );
+    assert!(text.contains("app/patch.yaml:4  data.more"), "{text}");
+    let (_, text, _) = run_in(&repository(""), &["why", MAP]);
+    assert!(text.contains("templates/all.yaml"), "{text}");
 }

@@ -42,7 +42,10 @@ pub(super) struct Entry {
     pub text: String,
 }
 
-/// The index in [`SYMBOLS`] of each group, by name.
+/// The symbols of groups. They are outlines, because [`SYMBOLS`] stand for dependencies.
+pub(super) const GROUP_SYMBOLS: [char; 6] = ['○', '□', '△', '◇', '☆', '▽'];
+
+/// The index in [`GROUP_SYMBOLS`] of each group, by name.
 pub(super) type Palette = BTreeMap<String, usize>;
 
 /// Assigns each group one symbol for all diagrams. There are none for a single group, for more
@@ -54,7 +57,7 @@ pub(super) fn palette(views: &[View], grouping: Grouping) -> Palette {
         .filter(|name| !name.is_empty())
         .collect();
     let is_overview = views.iter().any(|view| view.is_overview);
-    match (2..=SYMBOLS.len()).contains(&names.len()) && !is_overview {
+    match (2..=GROUP_SYMBOLS.len()).contains(&names.len()) && !is_overview {
         true => names.into_iter().zip(0..).collect(),
         false => Palette::new(),
     }
@@ -92,15 +95,21 @@ pub(super) fn entries(views: &[View], palette: &Palette) -> Vec<Entry> {
         );
         entry(shape, text)
     });
-    let groups = palette.iter().map(|(name, at)| symbol((*at, name.clone())));
+    let groups = palette
+        .iter()
+        .map(|(name, at)| symbol_entry(GROUP_SYMBOLS[*at], *at, name.clone()));
     nodes.chain(edges).chain(groups).collect()
 }
 
 /// Returns the entry for one of the [`SYMBOLS`].
 pub(super) fn symbol((at, text): (usize, String)) -> Entry {
+    symbol_entry(SYMBOLS[at], at, text)
+}
+
+fn symbol_entry(symbol: char, colour: usize, text: String) -> Entry {
     Entry {
         width: 11,
-        shape: format!("<text class=\"c{at}\" y=\"12\">{}</text>", SYMBOLS[at]),
+        shape: format!("<text class=\"c{colour}\" y=\"12\">{symbol}</text>"),
         text,
     }
 }

@@ -225,7 +225,9 @@ impl Caption {
         let mut width = text_width(name) * if is_bold { 1.12 } else { 1.0 } + 18.0;
         let mut markup = xml(name);
         let prefix = own.map(|own| symbol(own, SYMBOLS[own]));
-        if let Some(prefix) = prefix.or(group.map(|colour| symbol(colour, SYMBOLS[colour]))) {
+        if let Some(prefix) =
+            prefix.or(group.map(|colour| symbol(colour, legend::GROUP_SYMBOLS[colour])))
+        {
             markup = format!("{prefix} {markup}");
             width += SYMBOL_WIDTH + 2.0;
         }

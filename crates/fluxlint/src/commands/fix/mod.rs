@@ -3,8 +3,9 @@
 mod patch;
 mod write;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use engine::Analysis;
 use engine::internal::{Budget, Decision, Fixed};
 
 use crate::output::{self, count};
@@ -20,6 +21,8 @@ pub struct Summary {
     pub is_dry_run: bool,
     pub verbose: bool,
     pub quiet: bool,
+    /// The number of findings with a fix that the baseline suppresses.
+    pub baselined: usize,
 }
 
 impl Summary {
@@ -43,6 +46,12 @@ impl Summary {
         }
         if !self.quiet {
             output::eprint(&totals(verb, &applied, fixed));
+        }
+        if !self.quiet && self.baselined > 0 {
+            output::eprint(&format!(
+                "not tried: the fixes of {} in the baseline (--no-baseline includes them)",
+                count(self.baselined, "finding", "findings")
+            ));
         }
         if !fixed.untried.is_empty() {
             let Budget { analyses, time } = Budget::default();
@@ -90,6 +99,13 @@ impl Summary {
             ));
         }
     }
+}
+
+/// Counts the distinct findings that have a fix.
+pub fn count_fixable(analysis: &Analysis) -> usize {
+    let findings = analysis.results().iter().flat_map(|it| &it.findings);
+    let fixable = findings.filter(|finding| !finding.fix.is_empty());
+    BTreeSet::from_iter(fixable.map(|it| (it.rule, &it.message))).len()
 }
 
 type ByRule<'a> = BTreeMap<&'static str, Vec<&'a Decision>>;

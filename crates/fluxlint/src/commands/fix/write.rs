@@ -52,7 +52,8 @@ pub fn all(project: &Project, files: &[ChangedFile]) -> Result<(), Error> {
 
 /// Requires that a file is the one that was checked, and writable. `path` has a canonical root.
 fn require_replaceable(path: &Path, file: &ChangedFile) -> io::Result<()> {
-    if path.canonicalize()? != path {
+    // On macOS the canonical path has the case on disk, which can differ from that in Git.
+    if !path.canonicalize()?.as_os_str().eq_ignore_ascii_case(path) {
         return Err(io::Error::other("its path contains a symbolic link"));
     }
     if *fs::read(path)? != *file.old {

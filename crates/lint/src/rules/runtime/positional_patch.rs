@@ -70,17 +70,31 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         }
     }
     for ((file, pointer), (span, severity, users)) in found {
-        sink.report(
-            users,
-            eco_format!("JSON patch path `{pointer}` selects another element if the list changes"),
-        )
-        .key(file)
-        .key(pointer)
-        .severity(severity)
-        .at(span)
-        .help("precede it with an `op: test` on that element, or use a strategic merge patch")
-        .done();
+        // Appending is harmless, so the message names the index before it.
+        let message = match pointer.strip_suffix("/-").and_then(last_element) {
+            Some(element) => eco_format!(
+                "JSON patch path `{pointer}` appends inside `{element}`, which is another element if that list changes"
+            ),
+            None => eco_format!(
+                "JSON patch path `{pointer}` selects another element if the list changes"
+            ),
+        };
+        sink.report(users, message)
+            .key(file)
+            .key(pointer)
+            .severity(severity)
+            .at(span)
+            .help("precede it with an `op: test` on that element, or use a strategic merge patch")
+            .done();
     }
+}
+
+/// Returns the last index of a pointer with the name of its list, such as `containers/0`.
+fn last_element(pointer: &str) -> Option<String> {
+    let segments: Vec<&str> = pointer.split('/').collect();
+    let mut pairs = segments.windows(2);
+    let pair = pairs.rfind(|pair| pair[1].parse::<i64>().is_ok())?;
+    Some(pair.join("/"))
 }
 
 /// Rates the indices of a pointer that no earlier `test` operation guards.
