@@ -2,23 +2,20 @@
 
 use std::collections::BTreeSet;
 use std::io;
-use std::sync::Mutex;
 
 use ecow::eco_format;
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use object_store::aws::{AmazonS3, AmazonS3Builder};
-use object_store::list::{PaginatedListOptions, PaginatedListStore};
-use object_store::path::Path;
-use object_store::{ObjectStoreExt, RetryConfig};
 
-use super::service::{Service, block_on};
+use super::listing::{self, Object};
+use super::service::Service;
 use super::{Bucket, region};
-use crate::auth::{Keys, Login};
+use crate::Error;
+use crate::auth::Keys;
 use crate::cache::Facts;
 use crate::fetch::{Fetched, Fetcher};
+use crate::http::Reply;
 use crate::url::Url;
-use crate::{Error, lock};
 
 /// The maximum object size in bytes. Larger objects are unlikely to be manifests and are
 /// skipped.
@@ -27,6 +24,8 @@ const MAX_OBJECT: u64 = 64 << 20;
 const MAX_ALL: u64 = 512 << 20;
 /// The maximum number of objects.
 const MAX_OBJECTS: usize = 100_000;
+/// The maximum number of pages in a listing. A page usually has up to 1,000 objects.
+const MAX_PAGES: usize = 1_000;
 /// The number of concurrent downloads. The client's per-host limit also applies.
 const PARALLEL: usize = 6;
 
@@ -35,24 +34,22 @@ type Builder = tar::Builder<GzEncoder<Vec<u8>>>;
 /// A bucket that is being read.
 struct Reader<'a> {
     bucket: &'a Bucket,
-    store: AmazonS3,
-    service: Service,
+    service: Service<'a>,
 }
 
 impl Fetcher {
     pub(super) fn fetch_bucket(&self, bucket: &Bucket, server: &Url) -> Result<Fetched, Error> {
         let initial = region::initial(bucket);
         let mut reader = self.reader(bucket, server, initial)?;
-        let mut objects = reader.list();
-        let reported = lock(&reader.service.reported_region).take();
-        if let Some(region) = reported
+        let mut first_page = reader.service.list(&bucket.prefix, None)?;
+        if let Some(region) = region::reported(&first_page)
             && region != initial
             && bucket.region.is_empty()
         {
-            reader = self.reader(bucket, server, &region)?;
-            objects = reader.list();
+            reader = self.reader(bucket, server, region)?;
+            first_page = reader.service.list(&bucket.prefix, None)?;
         }
-        let bytes = reader.pack(&objects?)?;
+        let bytes = reader.pack(&reader.list(first_page)?)?;
         Ok(Fetched {
             bytes,
             facts: Facts::new(),
@@ -60,7 +57,7 @@ impl Fetcher {
     }
 
     fn reader<'a>(
-        &self,
+        &'a self,
         bucket: &'a Bucket,
         server: &Url,
         region: &str,
@@ -75,95 +72,71 @@ impl Fetcher {
                 whence: login.whence.clone(),
             })
         });
-        let keys = secret_keys.or_else(|| self.credentials.keys_for_bucket(server));
         let service = Service {
-            client: self.client.clone(),
+            client: &self.client,
+            url: Url::parse(&region::bucket_url(bucket, server, region))?,
+            region: region.into(),
+            keys: secret_keys.or_else(|| self.credentials.keys_for_bucket(server)),
             tls: access.tls,
             proxy: access.proxy,
             limit: MAX_OBJECT,
-            at: bucket.address(),
-            login: keys.as_ref().map(|keys| {
-                let (access, secret) = (&keys.access, &keys.secret);
-                Login::basic(access, secret, keys.whence.clone())
-            }),
-            failure: Default::default(),
-            reported_region: Default::default(),
         };
-        let mut builder = AmazonS3Builder::new()
-            .with_endpoint(region::bucket_url(bucket, server, region))
-            // The endpoint already includes the bucket's name.
-            .with_virtual_hosted_style_request(true)
-            .with_bucket_name(bucket.name.as_str())
-            .with_region(region)
-            .with_allow_http(bucket.insecure)
-            // Our HTTP client already retries.
-            .with_retry(RetryConfig {
-                max_retries: 0,
-                ..RetryConfig::default()
-            })
-            .with_http_connector(service.clone());
-        builder = match &keys {
-            Some(keys) => builder
-                .with_access_key_id(keys.access.as_str())
-                .with_secret_access_key(keys.secret.as_str()),
-            None => builder.with_skip_signature(true),
-        };
-        if let Some(session) = keys.as_ref().and_then(|keys| keys.session.as_ref()) {
-            builder = builder.with_token(session.as_str());
-        }
-        let store = builder.build();
-        Ok(Reader {
-            store: store.map_err(|error| Error::answer(bucket.address(), error))?,
-            bucket,
-            service,
-        })
+        Ok(Reader { bucket, service })
     }
 }
 
 impl Reader<'_> {
-    /// Lists the objects to download with their sizes, sorted by key.
-    fn list(&self) -> Result<Vec<(Path, u64)>, Error> {
-        let prefix = Some(self.bucket.prefix.as_str()).filter(|prefix| !prefix.is_empty());
+    /// Lists the objects to download, sorted by key.
+    fn list(&self, first_page: Reply) -> Result<Vec<Object>, Error> {
         let mut objects = Vec::new();
-        let mut token = None;
-        loop {
-            let options = PaginatedListOptions {
-                page_token: token.take(),
-                ..PaginatedListOptions::default()
+        let mut reply = first_page;
+        for pages in 1.. {
+            if !reply.is_success() {
+                return Err(self.service.failure(&reply, self.bucket.address()));
+            }
+            let Some(page) = listing::parse(&reply.body) else {
+                let why = "the response is not a complete list of S3 objects";
+                return Err(Error::answer(self.bucket.address(), why));
             };
-            let page = block_on(self.store.list_paginated(prefix, options));
-            let page = page.map_err(|error| self.failure(&error))?;
-            let found = page.result.objects.into_iter();
-            objects.extend(found.map(|object| (object.location, object.size)));
-            if objects.len() > MAX_OBJECTS {
-                let why = eco_format!("the bucket has more than {MAX_OBJECTS} objects");
+            objects.extend(page.objects);
+            if objects.len() > MAX_OBJECTS || pages > MAX_PAGES {
+                let why = eco_format!(
+                    "the bucket has more than {MAX_OBJECTS} objects or {MAX_PAGES} pages"
+                );
                 return Err(Error::answer(self.bucket.address(), why));
             }
-            token = page.page_token;
-            if token.is_none() {
-                break;
-            }
+            let Some(token) = page.next else { break };
+            reply = self.service.list(&self.bucket.prefix, Some(&token))?;
         }
-        objects.retain(|(_, size)| *size <= MAX_OBJECT);
+        objects.retain(|object| object.size <= MAX_OBJECT);
         objects.sort();
         objects.dedup();
         let objects = without_directories(objects);
-        let total = objects
-            .iter()
-            .fold(0u64, |total, (_, size)| total.saturating_add(*size));
-        match total > MAX_ALL {
-            true => Err(self.too_large()),
-            false => Ok(objects),
+        let mut total = 0u64;
+        for object in &objects {
+            total = total.saturating_add(object.size);
+            if object
+                .key
+                .split('/')
+                .any(|segment| matches!(segment, "." | ".."))
+            {
+                let why = "an object's key contains the path segment `.` or `..`";
+                return Err(Error::answer(self.bucket.address(), why));
+            }
         }
+        if total > MAX_ALL {
+            return Err(self.too_large());
+        }
+        Ok(objects)
     }
 
     /// Downloads the objects into a gzipped tar archive, in order.
-    fn pack(&self, objects: &[(Path, u64)]) -> Result<Vec<u8>, Error> {
+    fn pack(&self, objects: &[Object]) -> Result<Vec<u8>, Error> {
         let failed = |error: io::Error| Error::answer(self.bucket.address(), error);
         let mut archive = Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
         let mut total = 0u64;
         for batch in objects.chunks(PARALLEL) {
-            for (path, bytes) in batch.iter().map(|(path, _)| path).zip(self.get(batch)?) {
+            for (object, bytes) in batch.iter().zip(self.get(batch)?) {
                 // The object was deleted after it was listed.
                 let Some(bytes) = bytes else { continue };
                 total = total.saturating_add(bytes.len() as u64);
@@ -171,7 +144,7 @@ impl Reader<'_> {
                 if total > MAX_ALL {
                     return Err(self.too_large());
                 }
-                append(&mut archive, path.as_ref(), &bytes).map_err(failed)?;
+                append(&mut archive, object.key.trim_start_matches('/'), &bytes).map_err(failed)?;
             }
         }
         let packed = archive.into_inner().and_then(GzEncoder::finish);
@@ -179,35 +152,29 @@ impl Reader<'_> {
     }
 
     /// Downloads a batch of objects concurrently and returns them in order.
-    fn get(&self, batch: &[(Path, u64)]) -> Result<Vec<Option<Vec<u8>>>, Error> {
-        let fetched: Vec<Mutex<Option<Vec<u8>>>> = batch.iter().map(|_| Mutex::default()).collect();
-        let results: Vec<Result<(), Error>> = std::thread::scope(|scope| {
-            let threads = batch.iter().zip(&fetched).map(|((path, _), slot)| {
-                scope.spawn(move || {
-                    *lock(slot) = self.object(path)?;
-                    Ok(())
-                })
-            });
-            let threads: Vec<_> = threads.collect();
-            let joined = threads.into_iter().map(|thread| match thread.join() {
-                Ok(result) => result,
-                Err(_) => Err(Error::answer(
+    fn get(&self, batch: &[Object]) -> Result<Vec<Option<Vec<u8>>>, Error> {
+        std::thread::scope(|scope| {
+            let spawn = |object| scope.spawn(move || self.object(object));
+            let threads: Vec<_> = batch.iter().map(spawn).collect();
+            let panicked = |_| {
+                Err(Error::answer(
                     self.bucket.address(),
                     "a download thread panicked",
-                )),
-            });
-            joined.collect()
-        });
-        results.into_iter().collect::<Result<Vec<()>, Error>>()?;
-        Ok(fetched.into_iter().map(|slot| lock(&slot).take()).collect())
+                ))
+            };
+            threads
+                .into_iter()
+                .map(|thread| thread.join().unwrap_or_else(panicked))
+                .collect()
+        })
     }
 
-    fn object(&self, path: &Path) -> Result<Option<Vec<u8>>, Error> {
-        let fetched = block_on(async { self.store.get(path).await?.bytes().await });
-        match fetched {
-            Ok(bytes) => Ok(Some(bytes.to_vec())),
-            Err(object_store::Error::NotFound { .. }) => Ok(None),
-            Err(error) => Err(self.failure(&error)),
+    fn object(&self, object: &Object) -> Result<Option<Vec<u8>>, Error> {
+        let reply = self.service.get(&object.key)?;
+        match reply.status {
+            404 => Ok(None),
+            _ if reply.is_success() => Ok(Some(reply.body)),
+            _ => Err(self.service.failure(&reply, self.bucket.address())),
         }
     }
 
@@ -217,33 +184,17 @@ impl Reader<'_> {
             limit: MAX_ALL,
         }
     }
-
-    /// Returns the HTTP client's last error, or else converts the library's.
-    fn failure(&self, error: &object_store::Error) -> Error {
-        if let Some(error) = lock(&self.service.failure).take() {
-            return error;
-        }
-        // The message includes the untrusted response body.
-        let text: String = error
-            .to_string()
-            .chars()
-            .filter(|c| !c.is_control())
-            .collect();
-        let short = text.char_indices().nth(200);
-        let short = short.map_or(text.len(), |(at, _)| at);
-        let text = text.get(..short).unwrap_or_default();
-        Error::answer(self.bucket.address(), text)
-    }
 }
 
-/// Removes the empty objects that some tools create as directory markers.
-fn without_directories(objects: Vec<(Path, u64)>) -> Vec<(Path, u64)> {
+/// Removes the objects that some tools create as directory markers.
+fn without_directories(mut objects: Vec<Object>) -> Vec<Object> {
     let directories: BTreeSet<String> = objects
         .iter()
-        .filter_map(|(path, _)| Some(path.as_ref().rsplit_once('/')?.0.to_owned()))
+        .filter_map(|object| Some(object.key.rsplit_once('/')?.0.to_owned()))
         .collect();
-    let mut objects = objects;
-    objects.retain(|(path, size)| *size > 0 || !directories.contains(path.as_ref()));
+    objects.retain(|Object { key, size }| {
+        !key.ends_with('/') && (*size > 0 || !directories.contains(key))
+    });
     objects
 }
 

@@ -1,15 +1,15 @@
 //! S3-compatible buckets.
-//!
-//! The `object_store` dependency is behind the `bucket` feature because it pulls in an async
-//! runtime. That runtime is never started: all requests go through the blocking
-//! [`Client`](crate::http::Client).
 
 #[cfg(feature = "bucket")]
 mod fetch;
 #[cfg(feature = "bucket")]
+mod listing;
+#[cfg(feature = "bucket")]
 mod region;
 #[cfg(feature = "bucket")]
 mod service;
+#[cfg(feature = "bucket")]
+mod signature;
 
 use ecow::{EcoString, eco_format};
 use vfs::{ArchiveLimits, Tree, unpack_tar_gz};

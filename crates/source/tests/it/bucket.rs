@@ -204,6 +204,40 @@ fn classifies_failures() {
 }
 
 #[test]
+fn keys_and_tokens_are_encoded() {
+    let directory = tempfile::tempdir().unwrap();
+    let server = serve(|request| match request.target.as_str() {
+        "/fleet?list-type=2&prefix=a%20b%2F" => ok(page(&[("a b/empty/", 0)], Some("x+y/z="))),
+        "/fleet?continuation-token=x%2By%2Fz%3D&list-type=2&prefix=a%20b%2F" => {
+            ok(page(&[("a b/r&amp;d+&#252;?.yaml", 5)], None))
+        }
+        "/fleet/a%20b/r%26d%2B%C3%BC%3F.yaml" => ok("a: 1\n"),
+        _ => status(400, ""),
+    });
+    let tree = fetcher(directory.path())
+        .bucket(&bucket(&server, "a b/"))
+        .unwrap();
+    assert_eq!(&*tree.read("a b/r&d+ü?.yaml").unwrap(), b"a: 1\n");
+}
+
+#[test]
+fn an_incomplete_listing_is_an_error() {
+    let whole = page(&[("a.yaml", 5)], None);
+    for listing in [
+        whole.replace("</ListBucketResult>", ""),
+        whole.replace(">false<", ">true<"),
+        whole.replace("<Size>5</Size>", ""),
+        "<html><body>Sign in</body></html>".into(),
+    ] {
+        let directory = tempfile::tempdir().unwrap();
+        let server = serve(move |_: &Request| ok(listing.clone()));
+        let result = fetcher(directory.path()).bucket(&bucket(&server, ""));
+        let error = result.map(|_| ()).unwrap_err();
+        assert!(error.to_string().contains("not a complete list"), "{error}");
+    }
+}
+
+#[test]
 fn an_unset_region_is_detected() {
     for refusal in [
         status(301, "").with("x-amz-bucket-region", "eu-west-1"),
