@@ -64,15 +64,26 @@ impl Server {
     pub fn start(
         handler: impl Fn(&Request) -> Response + Send + Sync + 'static,
     ) -> io::Result<Server> {
+        Server::start_on(Some, handler)
+    }
+
+    /// Like [`Server::start`], on the stream that `open` makes of each socket.
+    pub(crate) fn start_on<S: Read + Write + Send + 'static>(
+        open: impl Fn(TcpStream) -> Option<S> + Send + 'static,
+        handler: impl Fn(&Request) -> Response + Send + Sync + 'static,
+    ) -> io::Result<Server> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let port = listener.local_addr()?.port();
         let log: Arc<Mutex<Vec<Exchange>>> = Arc::default();
         let handler = Arc::new(handler);
         let seen = log.clone();
         std::thread::spawn(move || {
-            for stream in listener.incoming().flatten() {
+            for socket in listener.incoming().flatten() {
+                // Otherwise each body waits for the delayed acknowledgement of its headers.
+                let _ = socket.set_nodelay(true);
+                let Some(stream) = open(socket) else { continue };
                 let (handler, seen) = (handler.clone(), seen.clone());
-                std::thread::spawn(move || serve(&stream, &*handler, &seen));
+                std::thread::spawn(move || serve(stream, &*handler, &seen));
             }
         });
         Ok(Server { port, log })
@@ -121,7 +132,11 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     }
 }
 
-fn serve(stream: &TcpStream, handler: &dyn Fn(&Request) -> Response, seen: &Mutex<Vec<Exchange>>) {
+fn serve(
+    stream: impl Read + Write,
+    handler: &dyn Fn(&Request) -> Response,
+    seen: &Mutex<Vec<Exchange>>,
+) {
     serve_connection(stream, |request| {
         let response = handler(&request);
         let status = response.status;
@@ -185,6 +200,7 @@ fn write(stream: &mut impl Write, response: &Response, is_head: bool) -> io::Res
         Body::Cut(bytes) => Some(bytes.len() + 1),
         Body::Drip(_) | Body::Silence => Some(1_000_000),
         Body::Endless => None,
+        Body::Closed => return Err(io::ErrorKind::ConnectionAborted.into()),
     };
     head.push_str(&match length {
         Some(length) => format!("content-length: {length}\r\n\r\n"),
@@ -203,6 +219,7 @@ fn write(stream: &mut impl Write, response: &Response, is_head: bool) -> io::Res
             stream.write_all(bytes)?;
             Err(io::ErrorKind::UnexpectedEof.into())
         }
+        Body::Closed => Ok(()),
         Body::Drip(pause) => loop {
             std::thread::sleep(*pause);
             stream.write_all(b"x")?;

@@ -1,7 +1,7 @@
 //! Loopback servers for tests and benchmarks of source fetching.
 //!
 //! They implement minimal HTTP/1.1, and Git through the installed `git http-backend`. The
-//! `proxy` feature adds a proxy that simulates HTTPS hosts.
+//! `tls` feature adds HTTPS, and `proxy` a proxy that simulates HTTPS hosts.
 
 #![forbid(unsafe_code)]
 
@@ -12,6 +12,8 @@ mod http;
 mod proxy;
 mod response;
 pub mod testing;
+#[cfg(feature = "tls")]
+mod tls;
 
 pub use full::Full;
 pub use git::backend;
@@ -19,3 +21,5 @@ pub use http::{Exchange, Request, Server};
 #[cfg(feature = "proxy")]
 pub use proxy::Proxy;
 pub use response::{Body, Response};
+#[cfg(feature = "tls")]
+pub use tls::{CertificateKind, Identity};

@@ -27,6 +27,8 @@ pub enum Body {
     Cut(Vec<u8>),
     /// No data after the headers.
     Silence,
+    /// The connection is closed before the headers.
+    Closed,
 }
 
 impl Response {

@@ -5,14 +5,15 @@
 
 use ureq::Error;
 use ureq::unversioned::transport::{
-    Buffers, ConnectionDetails, Connector, NextTimeout, RustlsConnector, TcpConnector, Transport,
+    Buffers, ConnectionDetails, Connector, NextTimeout, TcpConnector, Transport,
 };
 
+use super::secure::TlsConnector;
 use crate::Login;
 
 /// A connector to the agent's proxy.
 #[derive(Debug)]
-pub(super) struct ForwardConnector;
+pub(super) struct ForwardConnector(pub TlsConnector);
 
 impl Connector for ForwardConnector {
     type Out = ForwardTransport;
@@ -36,10 +37,10 @@ impl Connector for ForwardConnector {
             ..*details
         };
         let socket = TcpConnector::default().connect(&to_proxy, None::<()>)?;
-        let connection = RustlsConnector::default().connect(&to_proxy, socket)?;
+        let connection = self.0.connect(&to_proxy, socket)?;
         let password = proxy.password().unwrap_or_default();
         Ok(connection.map(|connection| ForwardTransport {
-            inner: Box::new(connection),
+            inner: connection,
             origin: format!("http://{target}"),
             login: proxy
                 .username()

@@ -1,11 +1,14 @@
 //! Trust roots and client certificates.
 
-use std::path::Path;
 use std::sync::Arc;
 
-use ecow::eco_format;
-use ureq::tls::{Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig, parse_pem};
+use rustls::client::WebPkiServerVerifier;
+use rustls::pki_types::PrivateKeyDer;
+use rustls::pki_types::pem::PemObject;
+use rustls::{ClientConfig, RootCertStore};
 
+use super::verifier::Verifier;
+use super::{failure, roots};
 use crate::Error;
 use crate::url::Url;
 
@@ -13,7 +16,7 @@ use crate::url::Url;
 pub type Pem = Arc<[u8]>;
 
 /// Whether the server's certificate is checked.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Verification {
     Verify,
     Skip,
@@ -38,19 +41,14 @@ impl TlsFiles {
             ..self.clone()
         }
     }
-}
 
-impl TlsFiles {
-    /// Returns the complete CA bundle, or `None` to use the system's. System roots are included
-    /// only if they are available as a file.
+    /// Returns the complete CA bundle for `git`, or `None` to use the system's.
     pub(crate) fn trusted(&self) -> Option<Vec<u8>> {
         let mut trusted = self.authority.as_deref()?.to_vec();
-        if !self.alone
-            && !certificates(&trusted).is_empty()
-            && let Some(bundle) = system_bundle()
-        {
-            trusted.push(b'\n');
-            trusted.extend(bundle);
+        if !self.alone && !roots::parse(&trusted).is_empty() {
+            for certificate in roots::SYSTEM.iter() {
+                roots::append_pem(&mut trusted, certificate);
+            }
         }
         Some(trusted)
     }
@@ -68,80 +66,49 @@ impl std::fmt::Debug for TlsFiles {
     }
 }
 
-/// Common locations of the system CA bundle.
-const BUNDLES: [&str; 6] = [
-    "/etc/ssl/certs/ca-certificates.crt",
-    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
-    "/etc/pki/tls/certs/ca-bundle.crt",
-    "/etc/ssl/ca-bundle.pem",
-    "/etc/ssl/cert.pem",
-    "/usr/local/share/certs/ca-root-nss.crt",
-];
-/// The maximum bundle size in bytes. A typical bundle has a few hundred certificates.
-const MAX_BUNDLE: u64 = 16 << 20;
-
 pub(super) fn config(
     files: Option<&TlsFiles>,
     verification: Verification,
     at: &Url,
-) -> Result<TlsConfig, Error> {
-    let reject = |why: &str| Error::Tls {
-        host: at.authority(),
-        why: eco_format!("{why}"),
-    };
-    let roots = match files.and_then(TlsFiles::trusted) {
-        Some(pem) => {
-            let found = certificates(&pem);
-            if found.is_empty() {
-                return Err(reject("the CA file contains no certificates"));
-            }
-            RootCerts::new_with_certs(&found)
-        }
-        None => system_roots(),
-    };
-    let client = match files.and_then(|files| files.client.as_ref()) {
-        Some((chain, key)) => {
-            let key = PrivateKey::from_pem(key)
-                .map_err(|_| reject("the client key is not a valid PEM key"))?;
-            Some(ClientCert::new_with_certs(&certificates(chain), key))
-        }
-        None => None,
-    };
-    Ok(TlsConfig::builder()
-        .root_certs(roots)
-        .client_cert(client)
-        .disable_verification(verification == Verification::Skip)
-        .build())
-}
-
-/// Returns the roots from `SSL_CERT_FILE`, the system bundle or Mozilla's list, in that order.
-fn system_roots() -> RootCerts {
-    let bundle = system_bundle();
-    let found = bundle.map(|pem| certificates(&pem)).unwrap_or_default();
-    match found.is_empty() {
-        true => RootCerts::WebPki,
-        false => RootCerts::new_with_certs(&found),
+) -> Result<Arc<ClientConfig>, Error> {
+    let authority = files.and_then(|files| files.authority.as_deref());
+    let mut trusted = authority.map(roots::parse).unwrap_or_default();
+    if authority.is_some() && trusted.is_empty() {
+        return Err(failure::tls(at, &"the CA file contains no certificates"));
     }
-}
-
-fn system_bundle() -> Option<Vec<u8>> {
-    let named = std::env::var_os("SSL_CERT_FILE").filter(|name| !name.is_empty());
-    match &named {
-        Some(name) => read(Path::new(name)),
-        None => BUNDLES.iter().find_map(|name| read(Path::new(name))),
+    let mut store = RootCertStore::empty();
+    if authority.is_none() || files.is_some_and(|files| !files.alone) {
+        trusted.extend(roots::SYSTEM.iter().cloned());
+        // A minimal container image has no certificates.
+        if roots::SYSTEM.is_empty() {
+            store.extend(webpki_roots::TLS_SERVER_ROOTS.iter().cloned());
+        }
     }
-}
-
-fn read(path: &Path) -> Option<Vec<u8>> {
-    let size = std::fs::metadata(path).ok()?.len();
-    (size <= MAX_BUNDLE).then(|| std::fs::read(path).ok())?
-}
-
-fn certificates(pem: &[u8]) -> Vec<Certificate<'static>> {
-    let items = parse_pem(pem).filter_map(Result::ok);
-    let certificates = items.filter_map(|item| match item {
-        PemItem::Certificate(certificate) => Some(certificate),
-        _ => None,
-    });
-    certificates.collect()
+    store.add_parsable_certificates(trusted.iter().cloned());
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let inner = WebPkiServerVerifier::builder_with_provider(Arc::new(store), provider.clone())
+        .build()
+        .map_err(|_| failure::tls(at, &"the CA file contains no valid certificate"))?;
+    let verifier = Verifier {
+        inner,
+        roots: trusted,
+        verification,
+    };
+    let builder = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(|error| failure::tls(at, &error))?
+        .dangerous()
+        .with_custom_certificate_verifier(Arc::new(verifier));
+    let Some((chain, key)) = files.and_then(|files| files.client.as_ref()) else {
+        return Ok(Arc::new(builder.with_no_client_auth()));
+    };
+    let key = PrivateKeyDer::from_pem_slice(key)
+        .map_err(|_| failure::tls(at, &"the client key is not a valid PEM key"))?;
+    match builder.with_client_auth_cert(roots::parse(chain), key) {
+        Ok(config) => Ok(Arc::new(config)),
+        Err(_) => Err(failure::tls(
+            at,
+            &"the client certificate is invalid, or has another key",
+        )),
+    }
 }

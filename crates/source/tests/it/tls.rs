@@ -226,15 +226,21 @@ fn custom_ca_extends_system_roots() {
     }
     let server = serve(machine.path(), &[]);
     let address = format!("https://localhost:{}", server.port);
-    let done = Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "tls::child_process"])
-        .env("SSL_CERT_FILE", machine.path().join("ca.crt"))
-        .env("FLUXLINT_TEST_AT", address)
-        .env("FLUXLINT_TEST_CA", other.path().join("ca.crt"))
-        .output()
-        .unwrap();
-    let output = String::from_utf8_lossy(&done.stdout).into_owned();
-    assert!(done.status.success(), "{output}");
+    // Unlike OpenSSL, Go does not require the files of a directory to have hashed names.
+    for (variable, value) in [
+        ("SSL_CERT_FILE", machine.path().join("ca.crt")),
+        ("SSL_CERT_DIR", machine.path().to_owned()),
+    ] {
+        let done = Command::new(std::env::current_exe().unwrap())
+            .args(["--exact", "tls::child_process"])
+            .env(variable, value)
+            .env("FLUXLINT_TEST_AT", &address)
+            .env("FLUXLINT_TEST_CA", other.path().join("ca.crt"))
+            .output()
+            .unwrap();
+        let output = String::from_utf8_lossy(&done.stdout).into_owned();
+        assert!(done.status.success(), "{variable}: {output}");
+    }
 }
 
 /// The entry point of the child process above. Does nothing when run directly.
