@@ -55,6 +55,9 @@ impl Project {
         if let Some(shard) = head.snapshot.shard() {
             options.head_entrypoints.clone_from(&shard.entrypoints);
         }
+        if let Some(network) = &mut options.network {
+            network.earlier.clone_from(&head.options.fetcher);
+        }
         let base = base.as_base_of(self, &mut options.entrypoints);
         let mut revisions = [Revision::render(base, options)?, head];
         let mut comparison = Comparison::of_revisions(&mut revisions)?;

@@ -28,6 +28,8 @@ pub struct NetworkOptions {
     /// Cancels downloads.
     pub cancellation: Cancellation,
     pub(crate) deferral: Option<Arc<Deferral>>,
+    /// The fetcher of the other revision. Each has its own, because their credentials may differ.
+    pub(crate) earlier: Option<Arc<Fetcher>>,
 }
 
 impl NetworkOptions {
@@ -63,7 +65,10 @@ pub(crate) fn fetcher(project: &Project, network: &NetworkOptions) -> Option<Arc
         .or_else(source::cache::default_directory)?;
     let mut options = network.fetcher_options(directory);
     options.instead = url_rewrites(project);
-    let fetcher = Fetcher::new(options);
+    let mut fetcher = Fetcher::new(options);
+    if let Some(earlier) = &network.earlier {
+        source::internal::continue_after(&mut fetcher, earlier);
+    }
     Some(Arc::new(match &network.deferral {
         Some(deferral) => deferral.attach(fetcher),
         None => fetcher,

@@ -136,7 +136,7 @@ impl Error {
     pub fn is_temporary(&self) -> bool {
         match self {
             Error::Unreachable { .. } | Error::TooSlow { .. } | Error::RateLimited { .. } => true,
-            Error::Status { status, .. } => matches!(status, 408 | 429 | 500..=599),
+            Error::Status { status, .. } => crate::http::is_retryable(*status),
             _ => false,
         }
     }

@@ -11,7 +11,7 @@ use crate::auth::{Access, Credentials, Environment, Login};
 use crate::cache::{Absence, Cache, Entry, Facts, InUse, Record, now};
 use crate::deferral::Deferral;
 use crate::helm::Index;
-use crate::http::{Client, NetworkLimits, Proxy, Traffic};
+use crate::http::{Client, NetworkLimits, Proxy, Traffic, with_fallback};
 use crate::listing::{Generation, Timestamped};
 use crate::notices::Notices;
 use crate::timings::{Phase, PhaseTimers, PhaseTimes};
@@ -333,7 +333,7 @@ impl Fetcher {
         // A listing of this run is to prove that an item is missing, which no older one can.
         let has_copy = known.is_some() && lookup.validity == Validity::UntilRefresh;
         self.event(Event::Fetching(&lookup.what));
-        let answer = fetch(known.as_ref());
+        let answer = with_fallback(has_copy, || fetch(known.as_ref()));
         self.event(Event::Fetched(&lookup.what));
         if let Err(error) = &answer
             && let Some(absence) = Absence::new(&lookup.key, error)

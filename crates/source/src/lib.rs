@@ -61,6 +61,17 @@ pub mod internal {
     /// The `User-Agent` of every request. It has the program's version, not this crate's.
     pub const USER_AGENT: &str = "fluxlint/0.2.0";
 
+    /// Makes a new fetcher share the time budgets and local logins of an earlier one in its run.
+    pub fn continue_after(fetcher: &mut crate::Fetcher, earlier: &crate::Fetcher) {
+        fetcher.client = earlier.client.successor().into();
+        fetcher.credentials.share_helpers(&earlier.credentials);
+    }
+
+    /// Records that Flux authenticates to a source, even if its credentials are unreadable.
+    pub fn expect_login(fetcher: &crate::Fetcher, address: &str) {
+        fetcher.credentials.expect_login(address);
+    }
+
     /// Runs the private parsers on a string, for fuzzing.
     pub fn run_parsers(text: &str) {
         crate::oci_auth::first_supported(text);

@@ -22,7 +22,8 @@ impl Fetcher {
         let outages = notices.outages.values().map(|summary| {
             eco_format!("{summary}, so its cached content is used and may be out of date")
         });
-        outages.chain(notices.others.iter().cloned()).collect()
+        let others = notices.others.iter().cloned().chain(self.client.notices());
+        outages.chain(others).collect()
     }
 
     /// Records a notice. It must not contain credentials.

@@ -3,6 +3,23 @@
 use ecow::{EcoString, eco_format};
 
 use crate::Error;
+use crate::http::{Failure, Fault, is_retryable};
+
+const UNKNOWN_HOST: [&str; 3] = [
+    "Could not resolve host",
+    "Could not resolve proxy",
+    "Name or service not known",
+];
+const NO_CONNECTION: [&str; 7] = [
+    "Failed to connect",
+    "Couldn't connect",
+    "Connection refused",
+    "Connection timed out",
+    "Operation timed out",
+    "Network is unreachable",
+    "No route to host",
+];
+const BROKEN: [&str; 3] = ["early EOF", "reset by peer", "Empty reply from server"];
 
 /// Classifies git's stderr, printed in the C locale. `sent` is the origin of any credentials
 /// passed to git.
@@ -11,25 +28,29 @@ pub(super) fn classify(
     at: &EcoString,
     host: &EcoString,
     sent: Option<EcoString>,
-) -> Error {
+) -> Failure {
+    let has = |words: &[&str]| words.iter().any(|word| stderr.contains(word));
+    let error = error(stderr, at, host, sent);
+    match error {
+        Error::Unreachable { .. } if has(&UNKNOWN_HOST) => Failure::new(Fault::Unusable, error),
+        Error::Unreachable { .. } if has(&BROKEN) => Failure::new(Fault::Transient, error),
+        // These also follow a request for a commit that the server does not offer.
+        Error::Answer { .. } if has(&["hung up unexpectedly", "RPC failed"]) => {
+            Failure::new(Fault::Transient, error)
+        }
+        error => error.into(),
+    }
+}
+
+fn error(stderr: &str, at: &EcoString, host: &EcoString, sent: Option<EcoString>) -> Error {
     let has = |words: &[&str]| words.iter().any(|word| stderr.contains(word));
     let why = first_line(stderr);
-    if has(&[
-        "Could not resolve host",
-        "Failed to connect",
-        "Couldn't connect",
-        "Connection refused",
-        "Connection timed out",
-        "Operation timed out",
-        "Network is unreachable",
-        "No route to host",
-        "Could not resolve proxy",
-        "Name or service not known",
-    ]) {
-        return Error::Unreachable {
-            host: host.clone(),
-            why,
-        };
+    let unreachable = |why| Error::Unreachable {
+        host: host.clone(),
+        why,
+    };
+    if has(&UNKNOWN_HOST) || has(&NO_CONNECTION) {
+        return unreachable(why);
     }
     if has(&[
         "SSL certificate problem",
@@ -45,15 +66,17 @@ pub(super) fn classify(
             why,
         };
     }
-    if let Some(status) = redirect(stderr) {
-        let at = at.clone();
-        return Error::Status { at, status };
-    }
-    if has(&["requested URL returned error: 429"]) {
-        return Error::RateLimited {
-            host: host.clone(),
-            after: None,
-        };
+    match status(stderr) {
+        Some(429) => {
+            let host = host.clone();
+            return Error::RateLimited { host, after: None };
+        }
+        // The caller follows a redirect that git did not.
+        Some(status) if is_retryable(status) || (300..400).contains(&status) => {
+            let at = at.clone();
+            return Error::Status { at, status };
+        }
+        _ => {}
     }
     if has(&[
         "Authentication failed",
@@ -84,28 +107,16 @@ pub(super) fn classify(
             why,
         };
     }
+    if has(&BROKEN) {
+        return unreachable(why);
+    }
     Error::answer(at, why)
 }
 
-/// Returns the status code of a redirect that git did not follow.
-fn redirect(stderr: &str) -> Option<u16> {
-    let (_, rest) = stderr.split_once("requested URL returned error: 3")?;
-    let digits = rest.get(..2)?;
-    format!("3{digits}").parse().ok()
-}
-
-/// Whether a retry may succeed.
-pub(super) fn is_transient(error: &Error, stderr: &str) -> bool {
-    let server = (500..=504).any(|status| stderr.contains(&format!("returned error: {status}")));
-    let broken = [
-        "early EOF",
-        "hung up unexpectedly",
-        "RPC failed",
-        "reset by peer",
-    ];
-    matches!(error, Error::RateLimited { .. })
-        || (matches!(error, Error::Answer { .. })
-            && (server || broken.iter().any(|word| stderr.contains(word))))
+/// Returns the HTTP status that git reports.
+fn status(stderr: &str) -> Option<u16> {
+    let (_, rest) = stderr.split_once("requested URL returned error: ")?;
+    rest.get(..3)?.parse().ok()
 }
 
 /// Returns the most informative line, with URLs redacted.
@@ -131,7 +142,8 @@ mod tests {
 
     #[test]
     fn classifies_failures_and_redacts_credentials() {
-        let classify = |stderr: &str| classify(stderr, &"https://h/x".into(), &"h".into(), None);
+        let classify =
+            |stderr: &str| classify(stderr, &"https://h/x".into(), &"h".into(), None).error;
         for (stderr, class) in [
             (
                 "fatal: unable to access 'https://h/x/': Could not resolve host: h",
@@ -152,6 +164,14 @@ mod tests {
             (
                 "fatal: unable to access 'https://h/': The requested URL returned error: 429",
                 "rate-limited",
+            ),
+            (
+                "fatal: unable to access 'https://h/': The requested URL returned error: 503",
+                "status",
+            ),
+            (
+                "fatal: unable to access 'https://h/': Empty reply from server",
+                "unreachable",
             ),
             ("fatal: the moon is full", "answer"),
         ] {

@@ -14,7 +14,7 @@ use super::watch::{self, Watch};
 use crate::Error;
 use crate::auth::{Access, Login, SshKey};
 use crate::fetch::Fetcher;
-use crate::http::{Request, Trust, is_private_address};
+use crate::http::{Call, Failure, NetworkLimits, Request, Trust, is_private_address};
 use crate::url::{Url, redacted};
 
 /// The maximum response size when probing for a redirect, in bytes.
@@ -143,7 +143,7 @@ impl<'a> Git<'a> {
         let tags = "+refs/tags/*:refs/tags/*";
         match self.run(Some(into), &shallow) {
             // Servers may reject requests for unadvertised commits.
-            Err(Error::Answer { .. }) => {
+            Err(Error::Answer { .. } | Error::Status { status: 500, .. }) => {
                 let whole = [&common[..], &["--", address, all, tags]].concat();
                 self.run(Some(into), &whole)?;
                 self.require_commit(into, commit)
@@ -155,7 +155,7 @@ impl<'a> Git<'a> {
     fn require_commit(&self, repository: &Path, commit: &str) -> Result<(), Error> {
         let object = format!("{commit}^{{commit}}");
         let found = self.run_local(repository, &["cat-file", "-e", &object]);
-        found.map_err(|_| Error::ReferenceMissing {
+        found.map(drop).map_err(|_| Error::ReferenceMissing {
             what: eco_format!("commit {commit}"),
             at: self.redacted.clone(),
             nearest: Vec::new(),
@@ -165,59 +165,49 @@ impl<'a> Git<'a> {
     /// Returns the committer time of a fetched commit, as seconds in decimal.
     pub fn commit_time(&self, repository: &Path, commit: &str) -> Result<Vec<u8>, Error> {
         let arguments = ["log", "-1", "--no-show-signature", "--format=%ct", commit];
-        let result = self.run_once(Some(repository), &arguments, false)?;
-        result.map_err(|(error, _)| error)
+        self.run_local(repository, &arguments)
     }
 
     /// Runs a git command that needs no network.
-    fn run_local(&self, directory: &Path, arguments: &[&str]) -> Result<(), Error> {
-        let result = self.run_once(Some(directory), arguments, false)?;
-        result.map(|_| ()).map_err(|(error, _)| error)
+    fn run_local(&self, directory: &Path, arguments: &[&str]) -> Result<Vec<u8>, Error> {
+        let limits = self.fetcher.client.limits();
+        let result = self.run_once(Some(directory), arguments, false, limits);
+        result.map_err(|failure| failure.error)
     }
 
     /// Runs git, retrying transient failures, and returns its stdout.
     fn run(&self, directory: Option<&Path>, arguments: &[&str]) -> Result<Vec<u8>, Error> {
-        let client = &self.fetcher.client;
-        let limits = client.limits();
-        let mut pause = limits.pause;
-        for attempt in 1.. {
-            let proxy = self.access.proxy.as_ref();
-            let result = client.guard(&self.host, self.trust(), proxy, || {
-                self.run_once(directory, arguments, true)
-            });
-            let should_retry = match &result {
-                Ok(Err((error, stderr))) => failure::is_transient(error, stderr),
-                _ => false,
-            };
-            if !should_retry || attempt >= limits.tries {
-                return result?.map_err(|(error, _)| error);
-            }
-            if !self.fetcher.stop.sleep(pause) {
-                return Err(Error::Stopped);
-            }
-            pause = pause.saturating_mul(2).min(limits.longest_pause);
-        }
-        Err(Error::answer(&self.redacted, "no request was sent"))
+        // Git has its own proxy and certificate settings, so it shares no state with our client.
+        let transport = match self.transport {
+            Transport::Http if self.is_secure() => "git+https",
+            Transport::Http => "git+http",
+            Transport::Ssh => "ssh",
+            Transport::File => "file",
+        };
+        let call = Call::new(&self.redacted, self.trust(), &self.fetcher.stop);
+        let attempt = |limits: &NetworkLimits| self.run_once(directory, arguments, true, limits);
+        let (client, proxy) = (&self.fetcher.client, self.access.proxy.as_ref());
+        client.run_external(transport, &self.host, proxy, call, attempt)
     }
 
-    /// Runs git once. The outer error concerns the host; the inner one is git's own, with its
-    /// stderr. `is_remote` is true if the command contacts the host.
+    /// Runs git once. `is_remote` is true if the command contacts the host.
     fn run_once(
         &self,
         directory: Option<&Path>,
         arguments: &[&str],
         is_remote: bool,
-    ) -> Result<Result<Vec<u8>, (Error, String)>, Error> {
+        limits: &NetworkLimits,
+    ) -> Result<Vec<u8>, Failure> {
         // Cancellation must wait, or the child process would outlive us.
         let _busy = self.fetcher.busy();
         let guard = self.guard()?;
         let mut settings = self.settings(guard.as_ref());
-        let mut command = self.command(arguments);
+        let mut command = self.command(arguments, limits);
         // Local commands need no secrets.
         let _secret_dir = match is_remote {
             true => Some((
                 self.configure_tls(&mut settings, &mut command)?,
-                self.configure_ssh(guard.as_ref(), &mut command)?,
+                self.configure_ssh(guard.as_ref(), &mut command, limits)?,
             )),
             false => None,
         };
@@ -238,26 +228,21 @@ impl<'a> Git<'a> {
         let watch = Watch {
             at: &self.redacted,
             host: &self.host,
-            limits: self.fetcher.client.limits(),
+            limits,
             stop: &self.fetcher.stop,
             directory,
             connects,
         };
         let done = watch.watch(child)?;
         if done.success {
-            return Ok(Ok(done.stdout));
+            return Ok(done.stdout);
         }
-        let stderr = String::from_utf8_lossy(&done.stderr).into_owned();
-        let error = failure::classify(
-            &stderr,
+        Err(failure::classify(
+            &String::from_utf8_lossy(&done.stderr),
             &self.redacted,
             &self.host,
             self.credential_origin(),
-        );
-        match error {
-            Error::Unreachable { .. } | Error::Tls { .. } => Err(error),
-            error => Ok(Err((error, stderr))),
-        }
+        ))
     }
 
     /// Returns the origin of the credentials passed to git.
@@ -279,8 +264,7 @@ impl<'a> Git<'a> {
         }
     }
 
-    fn command(&self, arguments: &[&str]) -> Command {
-        let limits = self.fetcher.client.limits();
+    fn command(&self, arguments: &[&str], limits: &NetworkLimits) -> Command {
         let mut command = Command::new("git");
         let settings = [
             "core.hooksPath=/dev/null".to_owned(),
@@ -382,6 +366,7 @@ impl<'a> Git<'a> {
         &self,
         guard: Option<&PinnedHost>,
         command: &mut Command,
+        limits: &NetworkLimits,
     ) -> Result<Option<KeyFiles>, Error> {
         if self.transport == Transport::File {
             return Ok(None);
@@ -399,7 +384,7 @@ impl<'a> Git<'a> {
             port: guard.port,
             address: guard.address,
         });
-        let seconds = fetcher.client.limits().connect.as_secs().max(1);
+        let seconds = limits.connect.as_secs().max(1);
         let own = fetcher.ssh.get_or_init(ssh::base_command);
         let whole = ssh::command(own, seconds, pinned.as_ref(), key.as_ref());
         command.env("GIT_SSH_COMMAND", whole);
@@ -491,6 +476,14 @@ impl<'a> Git<'a> {
             proxy: self.access.proxy.as_ref(),
             ..Request::new(&probe, MAX_PROBE)
         })?;
+        // Git would send its own credentials there in clear text.
+        if own.is_secure() && !reply.url.is_secure() {
+            let why = eco_format!(
+                "the server redirects to the insecure URL {}",
+                reply.url.bare()
+            );
+            return Err(Error::answer(&self.redacted, why));
+        }
         let found = eco_format!("{}", reply.url);
         let Some(found) = found.strip_suffix(PROBE) else {
             let why = eco_format!(

@@ -44,6 +44,33 @@ pub(super) struct Watch<'a> {
     pub connects: bool,
 }
 
+/// How far git has come, according to its trace.
+struct Progress {
+    is_connected: AtomicBool,
+    has_response: AtomicBool,
+}
+
+impl Progress {
+    fn new(is_complete: bool) -> Arc<Self> {
+        Arc::new(Progress {
+            is_connected: AtomicBool::new(is_complete),
+            has_response: AtomicBool::new(is_complete),
+        })
+    }
+
+    fn read(&self, trace: &[u8]) {
+        let line = String::from_utf8_lossy(trace);
+        // curl's wording varies by version, so git's later "Send header" line is a fallback.
+        let words = ["Connected to", "Established connection", "=> Send header"];
+        if words.iter().any(|words| line.contains(words)) {
+            self.is_connected.store(true, Ordering::Relaxed);
+        }
+        if line.contains("<= Recv header") {
+            self.has_response.store(true, Ordering::Relaxed);
+        }
+    }
+}
+
 /// The result of a git process.
 pub(super) struct Output {
     pub success: bool,
@@ -55,10 +82,10 @@ pub(super) struct Output {
 impl Watch<'_> {
     /// Waits for the process to exit. Kills it on cancellation or if it exceeds a limit.
     pub fn watch(&self, mut child: Child) -> Result<Output, Error> {
-        let connected = Arc::new(AtomicBool::new(!self.connects));
+        let progress = Progress::new(!self.connects);
         let stdout = capture_stdout(child.stdout.take());
-        let stderr = capture_stderr(child.stderr.take(), connected.clone());
-        let waited = self.wait(&mut child, &connected);
+        let stderr = capture_stderr(child.stderr.take(), progress.clone());
+        let waited = self.wait(&mut child, &progress);
         if waited.is_err() {
             let _ = child.kill();
             let _ = child.wait();
@@ -75,7 +102,7 @@ impl Watch<'_> {
         })
     }
 
-    fn wait(&self, child: &mut Child, connected: &AtomicBool) -> Result<bool, Error> {
+    fn wait(&self, child: &mut Child, progress: &Progress) -> Result<bool, Error> {
         let started = Instant::now();
         let mut measured = started;
         loop {
@@ -86,7 +113,7 @@ impl Watch<'_> {
             if self.stop.is_stopped() {
                 return Err(Error::Stopped);
             }
-            self.check_time(started.elapsed(), connected.load(Ordering::Relaxed))?;
+            self.check_time(started.elapsed(), progress)?;
             if measured.elapsed() > SIZE_CHECK_INTERVAL {
                 measured = Instant::now();
                 if self
@@ -100,12 +127,24 @@ impl Watch<'_> {
         }
     }
 
-    fn check_time(&self, since: Duration, connected: bool) -> Result<(), Error> {
-        let NetworkLimits { connect, whole, .. } = *self.limits;
-        if !connected && since > connect {
+    fn check_time(&self, since: Duration, progress: &Progress) -> Result<(), Error> {
+        let NetworkLimits {
+            connect,
+            answer,
+            whole,
+            ..
+        } = *self.limits;
+        if !progress.is_connected.load(Ordering::Relaxed) && since > connect {
             return Err(Error::Unreachable {
                 host: self.host.clone(),
                 why: eco_format!("no connection within {} s", connect.as_secs().max(1)),
+            });
+        }
+        // curl's minimum rate does not apply to a TLS handshake.
+        if !progress.has_response.load(Ordering::Relaxed) && since > answer {
+            return Err(Error::TooSlow {
+                at: self.at.clone(),
+                why: eco_format!("no response within {} s", answer.as_secs().max(1)),
             });
         }
         if since > whole {
@@ -138,11 +177,10 @@ fn capture_stdout(stream: Option<impl Read + Send + 'static>) -> JoinHandle<Vec<
     })
 }
 
-/// Drains stderr on a separate thread. Filters out trace lines and sets `connected` when one
-/// shows a connection.
+/// Drains stderr on a separate thread. Trace lines go to `progress` instead.
 fn capture_stderr(
     stream: Option<impl Read + Send + 'static>,
-    connected: Arc<AtomicBool>,
+    progress: Arc<Progress>,
 ) -> JoinHandle<Vec<u8>> {
     std::thread::spawn(move || {
         let mut kept = Vec::new();
@@ -159,9 +197,7 @@ fn capture_stderr(
                 return kept;
             }
             if is_trace(&line) {
-                if is_connect_trace(&line) {
-                    connected.store(true, Ordering::Relaxed);
-                }
+                progress.read(&line);
             } else if kept.len() + line.len() <= MAX_STDERR {
                 kept.extend_from_slice(&line);
             }
@@ -177,14 +213,6 @@ fn is_trace(line: &[u8]) -> bool {
     time.iter()
         .all(|byte| byte.is_ascii_digit() || b":.".contains(byte))
         && rest.starts_with(b" http.c:")
-}
-
-/// Whether a trace line shows a connection. curl's wording varies by version, so git's later
-/// "Send header" line is a fallback.
-fn is_connect_trace(line: &[u8]) -> bool {
-    let line = String::from_utf8_lossy(line);
-    let words = ["Connected to", "Established connection", "=> Send header"];
-    words.iter().any(|words| line.contains(words))
 }
 
 /// Returns the total size of the files under a directory.
@@ -209,10 +237,11 @@ mod tests {
                     fatal: unable to access\n\
                     09:45:09.763136 http.c:725    == Info: Connected to h port 1\n\
                     remote: 09:45:09.763136 no\n";
-        let connected = Arc::new(AtomicBool::new(false));
-        let stderr = capture_stderr(Some(text.as_bytes()), connected.clone()).join();
+        let progress = Progress::new(false);
+        let stderr = capture_stderr(Some(text.as_bytes()), progress.clone()).join();
         let expected = "fatal: unable to access\nremote: 09:45:09.763136 no\n";
         assert_eq!(stderr.unwrap(), expected.as_bytes());
-        assert!(connected.load(Ordering::Relaxed));
+        assert!(progress.is_connected.load(Ordering::Relaxed));
+        assert!(!progress.has_response.load(Ordering::Relaxed));
     }
 }

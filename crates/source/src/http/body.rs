@@ -7,6 +7,8 @@ use ecow::eco_format;
 use ureq::Body;
 
 use super::NetworkLimits;
+use super::failure::unreachable;
+use super::retry::{Failure, Fault};
 use crate::Error;
 use crate::url::Url;
 
@@ -18,14 +20,14 @@ pub(super) fn read(
     limit: u64,
     at: &Url,
     limits: &NetworkLimits,
-) -> Result<Vec<u8>, Error> {
+) -> Result<Vec<u8>, Failure> {
     let too_large = || Error::TooLarge {
         at: at.bare(),
         limit,
     };
     let content_length = body.content_length().unwrap_or(0);
     if content_length > limit {
-        return Err(too_large());
+        return Err(too_large().into());
     }
     let mut whole = Vec::new();
     let mut chunk = vec![0; CHUNK_SIZE];
@@ -40,7 +42,7 @@ pub(super) fn read(
         }
         whole.extend_from_slice(chunk.get(..count).unwrap_or_default());
         if whole.len() as u64 > limit {
-            return Err(too_large());
+            return Err(too_large().into());
         }
         check_throughput(whole.len() as u64, started, at, limits)?;
     }
@@ -63,19 +65,15 @@ fn check_throughput(
     })
 }
 
-fn read_error(error: &std::io::Error, at: &Url) -> Error {
+fn read_error(error: &std::io::Error, at: &Url) -> Failure {
     let timeout = error
         .get_ref()
         .and_then(|inner| inner.downcast_ref::<ureq::Error>())
         .is_some_and(|inner| matches!(inner, ureq::Error::Timeout(_)));
     if timeout || error.kind() == std::io::ErrorKind::TimedOut {
-        return Error::TooSlow {
-            at: at.bare(),
-            why: "the transfer stalled".into(),
-        };
+        let why = "the transfer stalled".into();
+        return Error::TooSlow { at: at.bare(), why }.into();
     }
-    Error::answer(
-        at.bare(),
-        eco_format!("the transfer was interrupted: {error}"),
-    )
+    let why = eco_format!("the transfer was interrupted: {error}");
+    unreachable(Fault::Transient, at, &why)
 }

@@ -1,5 +1,6 @@
 //! Classification of transport errors.
 
+use std::fmt::Display;
 use std::io;
 use std::time::Instant;
 
@@ -7,24 +8,12 @@ use ecow::eco_format;
 use ureq::Timeout;
 
 use super::private;
+use super::retry::{Failure, Fault};
 use crate::Error;
 use crate::url::Url;
 
-/// Whether an error affects every request to the host.
-pub(super) fn is_host_error(error: &Error) -> bool {
-    matches!(
-        error,
-        Error::Unreachable { .. } | Error::PrivateNetwork { .. } | Error::Tls { .. }
-    )
-}
-
 /// Classifies the error of a request that received no response.
-pub(super) fn classify(error: ureq::Error, at: &Url, started: Instant) -> Error {
-    let host = at.authority();
-    let unreachable = |why: &dyn std::fmt::Display| Error::Unreachable {
-        host: host.clone(),
-        why: eco_format!("{why}"),
-    };
+pub(super) fn classify(error: ureq::Error, at: &Url, started: Instant) -> Failure {
     let waited = || {
         eco_format!(
             "no response within {} s",
@@ -32,50 +21,65 @@ pub(super) fn classify(error: ureq::Error, at: &Url, started: Instant) -> Error 
         )
     };
     match error {
-        ureq::Error::HostNotFound => unreachable(&"no such host"),
-        ureq::Error::Timeout(Timeout::Resolve | Timeout::Connect) => unreachable(&waited()),
+        ureq::Error::HostNotFound => unreachable(Fault::Unusable, at, &"no such host"),
+        ureq::Error::Timeout(Timeout::Resolve | Timeout::Connect) => {
+            unreachable(Fault::NoConnection, at, &waited())
+        }
         ureq::Error::Timeout(_) => Error::TooSlow {
             at: at.bare(),
             why: waited(),
-        },
-        ureq::Error::ConnectionFailed => unreachable(&"connection failed"),
-        ureq::Error::InvalidProxyUrl => unreachable(&"invalid proxy URL"),
-        ureq::Error::ConnectProxyFailed(why) => unreachable(&eco_format!("proxy error: {why}")),
-        ureq::Error::Tls(why) => tls(at, &why),
-        ureq::Error::Rustls(error) => tls(at, &error),
-        ureq::Error::Pem(_) => tls(at, &"a certificate or key file is not valid"),
+        }
+        .into(),
+        ureq::Error::ConnectionFailed => unreachable(Fault::NoConnection, at, &"connection failed"),
+        ureq::Error::InvalidProxyUrl => unreachable(Fault::Unusable, at, &"invalid proxy URL"),
+        ureq::Error::ConnectProxyFailed(why) => {
+            unreachable(Fault::Unusable, at, &eco_format!("proxy error: {why}"))
+        }
+        ureq::Error::Tls(why) => tls(at, &why).into(),
+        ureq::Error::Rustls(error) => tls(at, &error).into(),
         ureq::Error::Io(error) => classify_io(&error, at),
-        error => Error::answer(at.bare(), error),
+        error => Error::answer(at.bare(), error).into(),
     }
 }
 
-fn tls(at: &Url, why: &dyn std::fmt::Display) -> Error {
+pub(super) fn unreachable(fault: Fault, at: &Url, why: &dyn Display) -> Failure {
+    let error = Error::Unreachable {
+        host: at.authority(),
+        why: eco_format!("{why}"),
+    };
+    Failure::new(fault, error)
+}
+
+pub(super) fn tls(at: &Url, why: &dyn Display) -> Error {
     Error::Tls {
         host: at.authority(),
         why: eco_format!("{why}"),
     }
 }
 
-fn classify_io(error: &io::Error, at: &Url) -> Error {
-    let host = at.authority();
+fn classify_io(error: &io::Error, at: &Url) -> Failure {
     if private::is_refusal(error) {
-        return Error::PrivateNetwork { host };
+        return Error::PrivateNetwork {
+            host: at.authority(),
+        }
+        .into();
     }
     match error.kind() {
         // At this point only the TLS handshake has read any data.
-        io::ErrorKind::InvalidData if at.is_secure() => tls(at, error),
+        io::ErrorKind::InvalidData if at.is_secure() => tls(at, error).into(),
+        io::ErrorKind::InvalidData => Error::answer(at.bare(), error).into(),
         io::ErrorKind::ConnectionReset
         | io::ErrorKind::ConnectionAborted
         | io::ErrorKind::BrokenPipe
-        | io::ErrorKind::UnexpectedEof
-        | io::ErrorKind::InvalidData => Error::answer(at.bare(), error),
-        _ => Error::Unreachable {
-            host,
-            why: match error.to_string() {
-                // The system resolver's message is verbose.
-                text if text.contains("lookup address") => "no such host".into(),
-                text => eco_format!("{text}"),
-            },
-        },
+        | io::ErrorKind::UnexpectedEof => unreachable(
+            Fault::Transient,
+            at,
+            &"the connection was closed without a response",
+        ),
+        // The system's resolver has retried already, and its message is verbose.
+        _ if error.to_string().contains("lookup address") => {
+            unreachable(Fault::Unusable, at, &"no such host")
+        }
+        _ => unreachable(Fault::NoConnection, at, error),
     }
 }

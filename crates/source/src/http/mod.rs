@@ -5,24 +5,29 @@
 //! credentials.
 
 mod body;
+mod budget;
 mod failure;
 mod forward;
 mod host;
 pub(crate) mod link;
 mod private;
 mod proxy;
+mod redirect;
 mod retry;
+mod roots;
+mod secure;
 mod system_proxy;
 mod tls;
+mod verifier;
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use ecow::{EcoString, eco_format};
 use ureq::Agent;
-use ureq::unversioned::transport::DefaultConnector;
+use ureq::unversioned::transport::{ConnectProxyConnector, Connector, TcpConnector};
 
 #[allow(deprecated)]
 pub use crate::compat::{Ask, Patience};
@@ -32,11 +37,15 @@ pub use tls::{Pem, TlsFiles};
 
 use crate::auth::Login;
 use crate::url::Url;
-use crate::{Error, lock};
+use crate::{Cancellation, Error, lock};
+use budget::Outage;
+pub(crate) use budget::with_fallback;
 use forward::ForwardConnector;
 use host::Host;
-pub(crate) use host::Trust;
+pub(crate) use host::{Call, Trust};
 use private::FilteringResolver;
+pub(crate) use retry::{Failure, Fault, is_retryable};
+use secure::TlsConnector;
 use system_proxy::SystemProxy;
 pub(crate) use tls::Verification;
 
@@ -58,11 +67,12 @@ pub struct NetworkLimits {
     pub least: u64,
     /// The timeout for the complete response.
     pub whole: Duration,
-    /// The maximum number of attempts per request.
+    /// The maximum number of attempts per request. A rate limit gets twice as many in a row, unless
+    /// this is 1.
     pub tries: u32,
     /// The delay before the first retry, doubled for each further one.
     pub pause: Duration,
-    /// The maximum delay before a retry.
+    /// The time that a [`Client`] may lose to one host, over all its failed attempts and delays.
     pub longest_pause: Duration,
     /// The maximum number of concurrent requests per host.
     pub parallel: usize,
@@ -79,7 +89,7 @@ impl Default for NetworkLimits {
             whole: Duration::from_secs(600),
             tries: 4,
             pause: Duration::from_millis(500),
-            longest_pause: Duration::from_secs(60),
+            longest_pause: Duration::from_secs(40),
             parallel: 6,
         }
     }
@@ -188,8 +198,28 @@ pub struct Traffic {
     pub bytes: u64,
 }
 
-/// The scheme, host and port of a server, and the proxy used to reach it.
-type HostKey = (EcoString, Option<Proxy>);
+/// The transport, the host and port of a server, and the proxy used to reach it.
+type HostKey = (&'static str, EcoString, Option<Proxy>);
+
+/// How the attempts and redirects of a request are handled.
+#[derive(Clone, Copy)]
+pub(crate) struct Handling<'a> {
+    pub verification: Verification,
+    /// Whether a redirect is returned instead of followed.
+    pub is_final: &'a dyn Fn(&Reply) -> bool,
+    /// Whether status 429 is returned instead of retried, because the caller can still log in.
+    pub can_log_in: &'a dyn Fn() -> bool,
+}
+
+impl Default for Handling<'_> {
+    fn default() -> Self {
+        Handling {
+            verification: Verification::Verify,
+            is_final: &|_| false,
+            can_log_in: &|| false,
+        }
+    }
+}
 
 /// The settings that require a separate connection pool.
 #[derive(PartialEq, Eq, Hash)]
@@ -207,7 +237,9 @@ pub struct Client {
     no_private_network: bool,
     system_proxy: SystemProxy,
     agents: Mutex<HashMap<AgentKey, Agent>>,
-    hosts: Mutex<HashMap<HostKey, Arc<Host>>>,
+    hosts: Arc<Mutex<HashMap<HostKey, Arc<Host>>>>,
+    outage: Arc<Outage>,
+    notices: Mutex<BTreeSet<EcoString>>,
     requests: AtomicU64,
     bytes: AtomicU64,
 }
@@ -220,7 +252,9 @@ impl Client {
             no_private_network,
             system_proxy: SystemProxy::new(|name| std::env::var(name).ok()),
             agents: Mutex::default(),
-            hosts: Mutex::default(),
+            hosts: Arc::default(),
+            outage: Arc::new(Outage::new()),
+            notices: Mutex::default(),
             requests: AtomicU64::new(0),
             bytes: AtomicU64::new(0),
         }
@@ -242,17 +276,43 @@ impl Client {
 
     /// Like [`Client::send`], with another method.
     pub fn send_as(&self, method: Method, request: &Request<'_>) -> Result<Reply, Error> {
-        self.send_with(method, request, Verification::Verify, |_| false)
+        self.send_handled(method, request, Handling::default())
     }
 
-    /// Returns the status of one attempt, whatever the server's certificate. A failure does not
-    /// mark the host as unreachable.
+    /// Returns a client that continues this one's budgets and pauses, and counts its own traffic.
+    pub(crate) fn successor(&self) -> Client {
+        Client {
+            hosts: self.hosts.clone(),
+            outage: self.outage.clone(),
+            ..Client::new(self.limits, self.no_private_network)
+        }
+    }
+
+    /// Returns the remarks on requests so far.
+    pub(crate) fn notices(&self) -> BTreeSet<EcoString> {
+        lock(&self.notices).clone()
+    }
+
+    /// Returns the status of one attempt over HTTPS, whatever the server's certificate. The caller
+    /// falls back to plain HTTP.
     pub(crate) fn probe(&self, request: &Request<'_>) -> Option<u16> {
-        let reply = self.send_once(Method::GetOrPost, request, Verification::Skip, request.url);
-        Some(reply.ok()?.status)
+        let at = request.url;
+        let plain = self.host("http", at.authority(), request.proxy);
+        let limits = plain.attempt_limits()?;
+        let sent = Instant::now();
+        match self.send_once(Method::GetOrPost, request, Verification::Skip, at, &limits) {
+            Ok(reply) => return Some(reply.status),
+            // Unless the port is the default, plain HTTP goes to the same silent socket.
+            Err(failure) if at.port() != 443 && sent.elapsed() >= limits.connect => {
+                plain.record_timeout(sent, failure.error);
+            }
+            Err(_) => {}
+        }
+        None
     }
 
     /// Like [`Client::send`], but returns a redirect for which `is_final` is true.
+    #[cfg(feature = "bucket")]
     pub(crate) fn send_with(
         &self,
         method: Method,
@@ -260,27 +320,51 @@ impl Client {
         verification: Verification,
         is_final: impl Fn(&Reply) -> bool,
     ) -> Result<Reply, Error> {
+        let handling = Handling {
+            verification,
+            is_final: &is_final,
+            ..Handling::default()
+        };
+        self.send_handled(method, request, handling)
+    }
+
+    pub(crate) fn send_handled(
+        &self,
+        method: Method,
+        request: &Request<'_>,
+        handling: Handling<'_>,
+    ) -> Result<Reply, Error> {
         let mut request = request.clone();
         let mut at = request.url.clone();
         let trust = request.tls.map(TlsFiles::without_client);
         for _ in 0..=MAX_REDIRECTS {
-            let reply = self.send_with_retries(method, &request, verification, &at)?;
-            if is_final(&reply) {
+            let reply = self.send_with_retries(method, &request, handling, &at)?;
+            if (handling.is_final)(&reply) {
                 return Ok(reply);
             }
-            let Some(next) = redirect(&reply)? else {
+            let Some(next) = redirect::target(&reply)? else {
                 return Ok(reply);
             };
-            if !at.same_server(&next) {
-                if request.stays {
-                    let why = format!("the server redirects to {}", next.bare());
-                    return Err(Error::answer(at.bare(), why));
-                }
+            if !matches!(reply.status, 307 | 308) {
+                request.content = None;
+            }
+            let is_downgrade = at.is_secure() && !next.is_secure();
+            if (request.stays && !at.same_server(&next))
+                || (is_downgrade && request.content.is_some())
+            {
+                let why = format!("the server redirects to {}", next.bare());
+                return Err(Error::answer(at.bare(), why));
+            }
+            if !redirect::keeps_credentials(&at, &next) {
                 request.login = None;
                 request.tls = trust.as_ref();
             }
-            if request.content.is_some() && !matches!(reply.status, 307 | 308) {
-                request.content = None;
+            if is_downgrade {
+                lock(&self.notices).insert(eco_format!(
+                    "{} redirects to http://{}, so the download was not encrypted",
+                    at.authority(),
+                    next.authority()
+                ));
             }
             at = next;
         }
@@ -293,36 +377,26 @@ impl Client {
         &self,
         method: Method,
         request: &Request<'_>,
-        verification: Verification,
+        handling: Handling<'_>,
         at: &Url,
     ) -> Result<Reply, Error> {
-        let host = self.host(at, request.proxy);
-        let trust = match (request.tls, verification) {
+        let transport = if at.is_secure() { "https" } else { "http" };
+        let host = self.host(transport, at.authority(), request.proxy);
+        let trust = match (request.tls, handling.verification) {
             (None, Verification::Verify) => Trust::System,
             _ => Trust::Custom,
         };
-        for attempt in 1.. {
-            host.wait_for_backoff(self.limits.longest_pause)?;
-            let result = {
-                let _permit = host.acquire();
-                host.try_reach(trust, || self.send_once(method, request, verification, at))
-            };
-            let last = attempt >= self.limits.tries;
-            match retry::decide(&result, last, attempt, &self.limits) {
-                retry::Decision::Done => return result,
-                retry::Decision::GiveUp { after } => {
-                    return Err(retry::final_error(result, at, after));
+        let (name, stop) = (at.bare(), Cancellation::default());
+        host.run(Call::new(&name, trust, &stop), &|limits| {
+            let reply = self.send_once(method, request, handling.verification, at, limits)?;
+            match Failure::of_reply(&reply) {
+                Some(failure) if failure.fault == Fault::Limited && (handling.can_log_in)() => {
+                    Ok(reply)
                 }
-                retry::Decision::Retry { pause, host_wide } => {
-                    if host_wide {
-                        host.back_off(pause);
-                    } else {
-                        std::thread::sleep(pause);
-                    }
-                }
+                Some(failure) => Err(failure),
+                None => Ok(reply),
             }
-        }
-        Err(Error::answer(at.bare(), "no request was sent"))
+        })
     }
 
     fn send_once(
@@ -331,16 +405,16 @@ impl Client {
         request: &Request<'_>,
         verification: Verification,
         at: &Url,
-    ) -> Result<Reply, Error> {
+        limits: &NetworkLimits,
+    ) -> Result<Reply, Failure> {
         if self.no_private_network && private::is_private_name(at.host()) {
-            return Err(Error::PrivateNetwork {
-                host: at.authority(),
-            });
+            let host = at.authority();
+            return Err(Error::PrivateNetwork { host }.into());
         }
         let agent = self.agent(request, verification, at)?;
         self.requests.fetch_add(1, Ordering::Relaxed);
         let started = Instant::now();
-        let answer = run(&agent, method, request, at)
+        let answer = run(&agent, method, request, at, limits)
             .map_err(|error| failure::classify(error, at, started))?;
         let status = answer.status().as_u16();
         let headers = answer.headers().iter().map(|(name, value)| {
@@ -348,7 +422,7 @@ impl Client {
             (name.as_str().to_owned(), value)
         });
         let headers = headers.collect();
-        let body = body::read(answer.into_body(), request.limit, at, &self.limits)?;
+        let body = body::read(answer.into_body(), request.limit, at, limits)?;
         self.bytes.fetch_add(body.len() as u64, Ordering::Relaxed);
         Ok(Reply {
             status,
@@ -358,21 +432,20 @@ impl Client {
         })
     }
 
-    /// Runs an external operation, such as `git`, under the host's concurrency limit. Fails
-    /// fast if the host is known to be unreachable.
-    pub(crate) fn guard<T>(
+    /// Runs and retries an external operation, such as `git`, within the limits for a host.
+    pub(crate) fn run_external<T>(
         &self,
+        transport: &'static str,
         host: &str,
-        trust: Trust,
         proxy: Option<&Proxy>,
-        request: impl FnOnce() -> Result<T, Error>,
+        call: Call<'_>,
+        attempt: impl Fn(&NetworkLimits) -> Result<T, Failure>,
     ) -> Result<T, Error> {
-        let host = self.host_of("other", host.into(), proxy);
-        let _permit = host.acquire();
-        host.try_reach(trust, || {
-            self.requests.fetch_add(1, Ordering::Relaxed);
-            request()
-        })
+        self.host(transport, host.into(), proxy)
+            .run(call, &|limits| {
+                self.requests.fetch_add(1, Ordering::Relaxed);
+                attempt(limits)
+            })
     }
 
     pub(crate) fn limits(&self) -> &NetworkLimits {
@@ -383,16 +456,11 @@ impl Client {
         self.no_private_network
     }
 
-    fn host(&self, at: &Url, proxy: Option<&Proxy>) -> Arc<Host> {
-        let scheme = if at.is_secure() { "https" } else { "http" };
-        self.host_of(scheme, at.authority(), proxy)
-    }
-
-    /// Returns the state of a host, which is tracked separately for each proxy.
-    fn host_of(&self, scheme: &str, name: EcoString, proxy: Option<&Proxy>) -> Arc<Host> {
-        let key = (eco_format!("{scheme} {name}"), proxy.cloned());
+    /// Returns the state of a host, which is tracked separately for each transport and proxy.
+    fn host(&self, transport: &'static str, name: EcoString, proxy: Option<&Proxy>) -> Arc<Host> {
         let mut hosts = lock(&self.hosts);
-        let new = || Arc::new(Host::new(name, self.limits.parallel));
+        let new = || Arc::new(Host::new(self.limits, self.outage.clone()));
+        let key = (transport, name, proxy.cloned());
         hosts.entry(key).or_insert_with(new).clone()
     }
 
@@ -417,24 +485,24 @@ impl Client {
             return Ok(agent.clone());
         }
         let proxy = agent_key.proxy.as_ref().map(Proxy::open).transpose()?;
+        // Loading the system's roots takes time.
+        let needs_tls = at.is_secure() || proxy.is_some();
+        let tls = needs_tls.then(|| tls::config(request.tls, verification, at));
+        let tls = TlsConnector(tls.transpose()?);
         let config = Agent::config_builder()
             .http_status_as_error(false)
             .max_redirects(0)
             .max_redirects_will_error(false)
             .user_agent(crate::internal::USER_AGENT)
-            .tls_config(tls::config(request.tls, verification, at)?)
             .proxy(proxy)
-            .timeout_resolve(Some(self.limits.connect))
-            .timeout_connect(Some(self.limits.connect))
-            .timeout_recv_response(Some(self.limits.answer))
-            .timeout_per_read(Some(self.limits.idle))
-            .timeout_global(Some(self.limits.whole))
             .max_idle_connections_per_host(self.limits.parallel)
             .build();
         let resolver = FilteringResolver::new(self.no_private_network, agent_key.is_system_proxy);
-        let agent = match agent_key.proxy.is_some() && !agent_key.is_secure {
-            true => Agent::with_parts(config, ForwardConnector, resolver),
-            false => Agent::with_parts(config, DefaultConnector::default(), resolver),
+        let agent = if agent_key.proxy.is_some() && !agent_key.is_secure {
+            Agent::with_parts(config, ForwardConnector(tls), resolver)
+        } else {
+            let socket = ().chain(ConnectProxyConnector::default()).chain(TcpConnector::default());
+            Agent::with_parts(config, socket.chain(tls), resolver)
         };
         agents.insert(agent_key, agent.clone());
         Ok(agent)
@@ -448,56 +516,42 @@ fn run(
     method: Method,
     request: &Request<'_>,
     at: &Url,
+    limits: &NetworkLimits,
 ) -> Result<RawResponse, ureq::Error> {
-    let mut headers: Vec<(&str, String)> = request
-        .headers
-        .iter()
-        .map(|(name, value)| (*name, (*value).to_owned()))
-        .collect();
-    if let Some(login) = request.login {
-        headers.push(("authorization", login.header()));
-    }
-    match request.content {
-        None => {
-            let mut builder = match method {
-                Method::Head => agent.head(at.request_uri()),
-                _ => agent.get(at.request_uri()),
-            };
-            for (name, value) in headers {
-                builder = builder.header(name, value);
-            }
-            builder.call()
-        }
-        Some((kind, content)) => {
-            let builder = match method {
-                Method::Put => agent.put(at.request_uri()),
-                Method::Patch => agent.patch(at.request_uri()),
-                _ => agent.post(at.request_uri()),
-            };
-            let mut builder = builder.header("content-type", kind);
-            for (name, value) in headers {
-                builder = builder.header(name, value);
-            }
-            builder.send(content)
-        }
-    }
+    let uri = at.request_uri();
+    let Some((kind, content)) = request.content else {
+        let builder = match method {
+            Method::Head => agent.head(uri),
+            _ => agent.get(uri),
+        };
+        return prepare(builder, request, limits).call();
+    };
+    let builder = match method {
+        Method::Put => agent.put(uri),
+        Method::Patch => agent.patch(uri),
+        _ => agent.post(uri),
+    };
+    prepare(builder.header("content-type", kind), request, limits).send(content)
 }
 
-/// Returns the redirect target, if any. Rejects a downgrade to HTTP.
-fn redirect(reply: &Reply) -> Result<Option<Url>, Error> {
-    if !matches!(reply.status, 301 | 302 | 303 | 307 | 308) {
-        return Ok(None);
+/// Sets the headers and timeouts.
+fn prepare<B>(
+    mut builder: ureq::RequestBuilder<B>,
+    request: &Request<'_>,
+    limits: &NetworkLimits,
+) -> ureq::RequestBuilder<B> {
+    for (name, value) in request.headers {
+        builder = builder.header(*name, *value);
     }
-    let Some(location) = reply.header("location") else {
-        return Err(Error::answer(
-            reply.url.bare(),
-            "redirect without a Location header",
-        ));
-    };
-    let next = reply.url.join(location)?;
-    if reply.url.is_secure() && !next.is_secure() {
-        let why = format!("the server redirects to the insecure URL {}", next.bare());
-        return Err(Error::answer(reply.url.bare(), why));
+    if let Some(login) = request.login {
+        builder = builder.header("authorization", login.header());
     }
-    Ok(Some(next))
+    builder
+        .config()
+        .timeout_resolve(Some(limits.connect))
+        .timeout_connect(Some(limits.connect))
+        .timeout_recv_response(Some(limits.answer))
+        .timeout_per_read(Some(limits.idle))
+        .timeout_global(Some(limits.whole))
+        .build()
 }

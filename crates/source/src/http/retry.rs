@@ -1,87 +1,85 @@
-//! The retry policy.
+//! The kinds of failed attempts, which decide what is retried.
 
 use std::time::{Duration, SystemTime};
 
-use super::{NetworkLimits, Reply};
+use super::Reply;
 use crate::Error;
-use crate::url::Url;
 
-/// The action to take after an attempt.
-pub(super) enum Decision {
-    /// Return the result.
-    Done,
-    /// Fail, because no attempts remain or the requested delay is too long.
-    GiveUp {
-        /// The `Retry-After` delay.
-        after: Option<Duration>,
-    },
-    /// Send the request again.
-    Retry {
-        /// The delay before the retry.
-        pause: Duration,
-        /// Whether the delay applies to all requests to the host.
-        host_wide: bool,
-    },
+/// A failed attempt.
+#[derive(Debug)]
+pub(crate) struct Failure {
+    pub error: Error,
+    pub fault: Fault,
+    /// The delay that the server asks for.
+    pub retry_after: Option<Duration>,
 }
 
-/// Decides whether to retry. `attempt` starts at 1.
-pub(super) fn decide(
-    result: &Result<Reply, Error>,
-    last: bool,
-    attempt: u32,
-    limits: &NetworkLimits,
-) -> Decision {
-    let pause = backoff(attempt, limits);
-    match result {
-        Ok(reply) if is_retryable(reply.status) => {
-            let after = reply.header("retry-after").and_then(parse_retry_after);
-            let pause = after.map_or(pause, |after| after.max(pause));
-            match last || pause > limits.longest_pause {
-                true => Decision::GiveUp { after },
-                false => Decision::Retry {
-                    pause,
-                    host_wide: reply.status == 429 || after.is_some(),
-                },
-            }
+/// What a failure says about the host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Fault {
+    /// The host works, and another attempt would end in the same way.
+    Final,
+    /// The host limits the rate of requests.
+    Limited,
+    /// This request failed, by a server error or a broken connection.
+    Transient,
+    /// The host refused the connection, or did not accept it in time.
+    NoConnection,
+    /// The response did not arrive in time. As in go-containerregistry, this is not retried.
+    Timeout,
+    /// No request can succeed: an unknown name, a blocked address or a TLS error.
+    Unusable,
+}
+
+impl Failure {
+    pub fn new(fault: Fault, error: Error) -> Self {
+        Failure {
+            error,
+            fault,
+            retry_after: None,
         }
-        // An interrupted transfer may succeed on retry.
-        Err(Error::Answer { .. }) if !last => Decision::Retry {
-            pause,
-            host_wide: false,
-        },
-        _ => Decision::Done,
+    }
+
+    /// Returns the failure for a response whose status is retried.
+    pub(super) fn of_reply(reply: &Reply) -> Option<Self> {
+        if !is_retryable(reply.status) {
+            return None;
+        }
+        let retry_after = reply.header("retry-after").and_then(parse_retry_after);
+        let error = match reply.status {
+            429 => Error::RateLimited {
+                host: reply.url.authority(),
+                after: retry_after.map(|after| after.as_secs()),
+            },
+            status => Error::Status {
+                at: reply.url.bare(),
+                status,
+            },
+        };
+        Some(Failure {
+            retry_after,
+            ..Failure::from(error)
+        })
     }
 }
 
-/// Returns the error for a request that will not be retried.
-pub(super) fn final_error(
-    result: Result<Reply, Error>,
-    at: &Url,
-    after: Option<Duration>,
-) -> Error {
-    match result {
-        Err(error) => error,
-        Ok(reply) if reply.status == 429 => Error::RateLimited {
-            host: at.authority(),
-            after: after.map(|after| after.as_secs()),
-        },
-        Ok(reply) => Error::Status {
-            at: at.bare(),
-            status: reply.status,
-        },
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        let fault = match &error {
+            Error::RateLimited { .. } => Fault::Limited,
+            Error::Status { status, .. } if is_retryable(*status) => Fault::Transient,
+            Error::Unreachable { .. } => Fault::NoConnection,
+            Error::TooSlow { .. } => Fault::Timeout,
+            Error::Tls { .. } | Error::PrivateNetwork { .. } => Fault::Unusable,
+            _ => Fault::Final,
+        };
+        Failure::new(fault, error)
     }
 }
 
-fn is_retryable(status: u16) -> bool {
-    matches!(status, 429 | 500 | 502 | 503 | 504)
-}
-
-fn backoff(attempt: u32, limits: &NetworkLimits) -> Duration {
-    let factor = 1u32
-        .checked_shl(attempt.saturating_sub(1))
-        .unwrap_or(u32::MAX);
-    let pause = limits.pause.saturating_mul(factor);
-    pause.min(limits.longest_pause)
+/// Whether go-containerregistry or Helm's registry client retries a status.
+pub(crate) fn is_retryable(status: u16) -> bool {
+    matches!(status, 408 | 429 | 499..=599)
 }
 
 /// Parses a `Retry-After` value, either seconds or a date.
@@ -108,15 +106,5 @@ mod tests {
             parse_retry_after("Sun, 06 Nov 1994 08:49:37 GMT"),
             Some(Duration::ZERO)
         );
-    }
-
-    #[test]
-    fn backoff_is_exponential_and_capped() {
-        let limits = NetworkLimits::default();
-        let pauses: Vec<u128> = [1, 2, 3, 40]
-            .into_iter()
-            .map(|attempt| backoff(attempt, &limits).as_millis())
-            .collect();
-        assert_eq!(pauses, [500, 1000, 2000, 60_000]);
     }
 }

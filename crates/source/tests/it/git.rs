@@ -194,7 +194,7 @@ fn authenticates_to_server() {
 }
 
 #[test]
-fn connect_timeout_occurs_once_per_host() {
+fn connect_timeout_is_retried_once_per_host() {
     let Ok(full) = loopback::Full::start() else {
         testkit::skip("the listen backlog of this system cannot be filled");
         return;
@@ -212,7 +212,7 @@ fn connect_timeout_occurs_once_per_host() {
             "{error}"
         );
     }
-    assert_eq!(fetcher.statistics().traffic.requests, 1);
+    assert_eq!(fetcher.statistics().traffic.requests, 2);
 }
 
 #[test]
@@ -233,7 +233,7 @@ fn classifies_failures() {
         .unwrap_err();
         assert!(matches!(error, Error::Unreachable { .. }), "{error}");
     }
-    assert_eq!(anonymous.statistics().traffic.requests, 1);
+    assert_eq!(anonymous.statistics().traffic.requests, 3);
     let server = serve(|request| match request.target.as_str() {
         path if path.starts_with("/busy") => status(429, ""),
         path if path.starts_with("/slow") => status(200, "").body(Body::Silence),
@@ -242,7 +242,7 @@ fn classifies_failures() {
     let busy = fetcher(directory.path());
     let error = content(&busy, &server.http("/busy"), "").unwrap_err();
     assert!(matches!(error, Error::RateLimited { .. }), "{error}");
-    assert_eq!(server.count("/busy"), 3, "it is tried again");
+    assert_eq!(server.count("/busy"), 6, "it is tried again");
     let error = content(&busy, &server.http("/none"), "").unwrap_err();
     assert!(matches!(error, Error::RepositoryMissing(_)), "{error}");
     let error = content(&busy, &server.http("/slow"), "").unwrap_err();
