@@ -22,12 +22,12 @@ impl Fetcher {
         };
         let lookup = Lookup::new(key("file", &[&whole]), url.bare(), validity);
         let (bytes, _) = self.content_conditional(&lookup, |known| {
-            let login = self.credentials.login_for_server(&url);
-            let reply = self.client.send(&Request {
-                login: login.as_ref(),
+            let request = Request {
                 headers: &conditional::request_headers(known),
                 ..Request::new(&url, MAX_FILE)
-            })?;
+            };
+            let (reply, login) = self.credentials.get(&self.client, &request, &url);
+            let reply = reply?;
             if conditional::is_not_modified(&reply, known) {
                 return Ok(FetchOutcome::NotModified);
             }

@@ -270,14 +270,8 @@ impl Fetcher {
         if !reply.is_success() {
             return Err(reply.failure(repo.redacted(), repo.access.login.as_ref()));
         }
-        let advertised = reply
-            .header("docker-content-digest")
-            .and_then(Digest::parse);
-        check_digest(
-            &reply.body,
-            digest.or(advertised.as_ref()),
-            &repo.redacted(),
-        )?;
+        // go-containerregistry ignores `Docker-Content-Digest`, which many registries get wrong.
+        check_digest(&reply.body, digest, &repo.redacted())?;
         Ok(Fetched {
             bytes: reply.body,
             facts: Facts::new(),

@@ -4,8 +4,9 @@ use ecow::{EcoString, eco_format};
 use serde::Deserialize;
 
 use crate::auth::Login;
+use crate::auth::order::{Order, is_unauthorized, with_either_identity};
 use crate::fetch::Fetcher;
-use crate::http::{Method, Reply, Request, TlsFiles, Verification};
+use crate::http::{Handling, Method, Reply, Request, TlsFiles, Verification};
 use crate::oci::{MAX_MANIFEST, OciRepository};
 use crate::oci_manifest::ACCEPT;
 use crate::url::Url;
@@ -33,7 +34,7 @@ struct TokenResponse {
 
 impl Fetcher {
     /// Sends a request to a registry and authenticates if challenged. The response may have any
-    /// status except 401.
+    /// status except 401 and 403.
     pub(crate) fn registry_get(
         &self,
         repo: &OciRepository,
@@ -93,169 +94,263 @@ impl Fetcher {
         method: Method,
         request: &Request<'_>,
     ) -> Result<Reply, Error> {
-        let send = |login: Option<&Login>| {
-            self.registry_send(repo, method, &Request { login, ..*request })
+        let session = |credentials: Option<&Login>, handling: Handling<'_>| {
+            Session {
+                fetcher: self,
+                repo,
+                credentials,
+                handling,
+            }
+            .send(method, request)
         };
+        let local = || self.credentials.login_for_registry(&repo.registry);
         // A paged list can continue on the server that the registry redirected to.
-        if !request.url.same_server(&self.registry_server(repo)) {
-            return send(None);
-        }
-        let actions = if request.content.is_some() {
-            "pull,push"
+        let (result, sent) = if !request.url.same_server(&self.registry_server(repo)) {
+            (session(None, Handling::default()), None)
+        } else if repo.access.login.is_some() || request.content.is_some() {
+            let login = repo.access.login.clone().or_else(local);
+            (session(login.as_ref(), Handling::default()), login)
         } else {
-            "pull"
+            let slot = token_slot(repo, request, true);
+            let order = if lock(&self.tokens).contains_key(&slot) {
+                Order::LoginFirst
+            } else {
+                self.credentials.order(&repo.redacted())
+            };
+            with_either_identity(order, &local, &session)
         };
-        let default_scope = eco_format!("repository:{}:{actions}", repo.repository);
-        let slot = (repo.registry.clone(), default_scope.clone());
-        let known = lock(&self.tokens).get(&slot).cloned();
-        let reply = send(known.as_ref())?;
-        if reply.status != 401 {
+        // The registry's explanation of a refused upload is worth showing.
+        let is_explained =
+            request.content.is_some() && result.as_ref().is_ok_and(|reply| reply.status == 403);
+        if is_unauthorized(&result) && !is_explained {
+            return Err(Error::Unauthorized {
+                at: repo.redacted(),
+                sent: sent.map(|login| login.whence),
+            });
+        }
+        result
+    }
+}
+
+/// Requests to a repository with one identity.
+#[derive(Clone, Copy)]
+struct Session<'a> {
+    fetcher: &'a Fetcher,
+    repo: &'a OciRepository,
+    /// `None` for anonymous access.
+    credentials: Option<&'a Login>,
+    handling: Handling<'a>,
+}
+
+impl Session<'_> {
+    fn send(&self, method: Method, request: &Request<'_>) -> Result<Reply, Error> {
+        let reply = if request.url.same_server(&self.server()) {
+            self.send_to_registry(method, request)?
+        } else {
+            self.send_plain(method, request)?
+        };
+        if reply.status != 401 || reply.url.same_server(&self.server()) || request.content.is_some()
+        {
             return Ok(reply);
         }
-        let credentials = repo.access.login.clone();
-        let credentials =
-            credentials.or_else(|| self.credentials.login_for_registry(&repo.registry));
-        let refused = |sent: bool| Error::Unauthorized {
-            at: repo.redacted(),
-            sent: credentials
-                .as_ref()
-                .filter(|_| sent)
-                .map(|login| login.whence.clone()),
+        // A host that the registry redirected to names its own token service. As in
+        // go-containerregistry, that service never gets the registry's credentials.
+        let anonymous = Session {
+            credentials: None,
+            ..*self
         };
-        let challenge = reply
-            .header_values("www-authenticate")
-            .find_map(first_supported);
-        let login = match challenge {
-            Some(Challenge::Bearer {
-                realm,
-                service,
-                scope,
-            }) => {
-                // Some registries name only `pull` when they challenge an upload.
-                let scope = scope
-                    .filter(|_| request.content.is_none())
-                    .unwrap_or_else(|| default_scope.to_string());
-                self.token(
-                    repo,
-                    &realm,
-                    service.as_deref(),
-                    &scope,
-                    credentials.as_ref(),
-                )?
+        match anonymous.answer(&reply, request)? {
+            Answer::Login(token) => {
+                let request = Request {
+                    url: &reply.url,
+                    login: Some(&token),
+                    ..*request
+                };
+                self.send_plain(method, &request)
             }
-            Some(Challenge::Basic) | None => credentials.clone().ok_or_else(|| refused(false))?,
-        };
-        let reply = send(Some(&login))?;
-        if matches!(reply.status, 401 | 403) {
-            return Err(refused(true));
+            Answer::Refused(refusal) => Ok(refusal),
+            Answer::Nothing => Ok(reply),
         }
-        lock(&self.tokens).insert(slot, login);
+    }
+
+    /// Sends a request with the stored token, and answers the registry's own challenge.
+    fn send_to_registry(&self, method: Method, request: &Request<'_>) -> Result<Reply, Error> {
+        let tokens = &self.fetcher.tokens;
+        let slot = token_slot(self.repo, request, self.credentials.is_some());
+        let known = lock(tokens).get(&slot).cloned();
+        let reply = self.send_plain(
+            method,
+            &Request {
+                login: known.as_ref(),
+                ..*request
+            },
+        )?;
+        if reply.status != 401 || !reply.url.same_server(request.url) {
+            return Ok(reply);
+        }
+        let login = match self.answer(&reply, request)? {
+            Answer::Login(login) => login,
+            Answer::Refused(refusal) => return Ok(refusal),
+            Answer::Nothing => return Ok(reply),
+        };
+        let reply = self.send_plain(
+            method,
+            &Request {
+                login: Some(&login),
+                ..*request
+            },
+        )?;
+        if !matches!(reply.status, 401 | 403) || !reply.url.same_server(request.url) {
+            lock(tokens).insert(slot, login);
+        } else if reply.status == 403 {
+            return Err(reply.failure(self.repo.redacted(), self.credentials));
+        }
         Ok(reply)
     }
 
-    /// Sends a request to a registry or its token service with the source's connection settings.
-    fn registry_send(
-        &self,
-        repo: &OciRepository,
-        method: Method,
-        request: &Request<'_>,
-    ) -> Result<Reply, Error> {
-        let access = &repo.access;
-        // As in source-controller, `certSecretRef` takes precedence over `insecure`.
-        let verification = match access.insecure && access.tls.is_none() {
-            true => Verification::Skip,
-            false => Verification::Verify,
+    fn answer(&self, reply: &Reply, request: &Request<'_>) -> Result<Answer, Error> {
+        let challenge = reply
+            .header_values("www-authenticate")
+            .find_map(first_supported);
+        let Some(Challenge::Bearer {
+            realm,
+            service,
+            scope,
+        }) = challenge
+        else {
+            return Ok(self
+                .credentials
+                .cloned()
+                .map_or(Answer::Nothing, Answer::Login));
         };
-        let tls = match request.url.host() == self.registry_server(repo).host() {
-            true => access.tls.clone(),
-            false => access.tls.as_ref().map(TlsFiles::without_client),
+        // Some registries name only `pull` when they challenge an upload.
+        let scope = scope
+            .filter(|_| request.content.is_none())
+            .unwrap_or_else(|| default_scope(self.repo, request));
+        let realm = reply.url.join(&realm)?;
+        let reply = self.request_token(&realm, service.as_deref(), &scope)?;
+        if reply.status == 429 {
+            return Ok(Answer::Refused(reply));
+        }
+        if !reply.is_success() {
+            return Err(reply.failure(self.repo.redacted(), self.credentials));
+        }
+        let no_token = || Error::answer(realm.bare(), "the token is missing");
+        let response: TokenResponse =
+            serde_json::from_slice(&reply.body).map_err(|_| no_token())?;
+        let mut tokens = [response.token, response.access_token]
+            .into_iter()
+            .flatten();
+        let token = tokens
+            .find(|token| !token.is_empty())
+            .ok_or_else(no_token)?;
+        let whence = self
+            .credentials
+            .map_or("anonymous access", |login| &login.whence);
+        Ok(Answer::Login(Login::bearer(&token, whence)))
+    }
+
+    fn request_token(
+        &self,
+        realm: &Url,
+        service: Option<&str>,
+        scope: &str,
+    ) -> Result<Reply, Error> {
+        if self.credentials.is_some() && self.server().is_secure() && !realm.is_secure() {
+            let why = eco_format!(
+                "the registry requests credentials at the insecure URL {}",
+                realm.bare()
+            );
+            return Err(Error::answer(self.repo.redacted(), why));
+        }
+        if let Some(refresh) = self.credentials.and_then(Login::identity_token) {
+            let form = query([
+                ("grant_type", "refresh_token"),
+                ("client_id", "fluxlint"),
+                ("service", service.unwrap_or_default()),
+                ("scope", scope),
+                ("refresh_token", refresh),
+            ]);
+            let request = Request {
+                content: Some(("application/x-www-form-urlencoded", form.as_bytes())),
+                // A redirect with status 307 would pass the form on.
+                stays: true,
+                ..Request::new(realm, MAX_TOKEN)
+            };
+            return self.send_plain(Method::GetOrPost, &request);
+        }
+        let service = service.map(|service| ("service", service));
+        let parameters = query(service.into_iter().chain([("scope", scope)]));
+        let realm = realm.request_uri();
+        let separator = if realm.contains('?') { '&' } else { '?' };
+        let url = Url::parse(&format!("{realm}{separator}{parameters}"))?;
+        let request = Request {
+            login: self.credentials,
+            ..Request::new(&url, MAX_TOKEN)
+        };
+        self.send_plain(Method::GetOrPost, &request)
+    }
+
+    /// Sends a request with the source's connection settings, and answers no challenge.
+    fn send_plain(&self, method: Method, request: &Request<'_>) -> Result<Reply, Error> {
+        let access = &self.repo.access;
+        // As in source-controller, `certSecretRef` takes precedence over `insecure`.
+        let verification = if access.insecure && access.tls.is_none() {
+            Verification::Skip
+        } else {
+            Verification::Verify
+        };
+        let tls = if request.url.host() == self.server().host() {
+            access.tls.clone()
+        } else {
+            access.tls.as_ref().map(TlsFiles::without_client)
         };
         let request = Request {
             tls: tls.as_ref(),
             proxy: access.proxy.as_ref(),
             ..*request
         };
-        self.client
-            .send_with(method, &request, verification, |_| false)
+        let handling = Handling {
+            verification,
+            ..self.handling
+        };
+        self.fetcher.client.send_handled(method, &request, handling)
     }
 
-    /// Requests a token for a repository.
-    fn token(
-        &self,
-        repo: &OciRepository,
-        realm: &str,
-        service: Option<&str>,
-        scope: &str,
-        credentials: Option<&Login>,
-    ) -> Result<Login, Error> {
-        let server = self.registry_server(repo);
-        let realm = server.join(realm)?;
-        if credentials.is_some() && server.is_secure() && !realm.is_secure() {
-            let why = eco_format!(
-                "the registry requests credentials at the insecure URL {}",
-                realm.bare()
-            );
-            return Err(Error::answer(repo.redacted(), why));
-        }
-        let identity_token = credentials.and_then(Login::identity_token);
-        let reply = match identity_token {
-            Some(refresh) => {
-                let form = [
-                    ("grant_type", "refresh_token"),
-                    ("client_id", "fluxlint"),
-                    ("service", service.unwrap_or_default()),
-                    ("scope", scope),
-                    ("refresh_token", refresh),
-                ];
-                let form = query(form);
-                self.registry_send(
-                    repo,
-                    Method::GetOrPost,
-                    &Request {
-                        content: Some(("application/x-www-form-urlencoded", form.as_bytes())),
-                        ..Request::new(&realm, MAX_TOKEN)
-                    },
-                )?
-            }
-            None => {
-                let service = service.map(|service| ("service", service));
-                let params = service.into_iter().chain([("scope", scope)]);
-                let separator = if realm.request_uri().contains('?') {
-                    '&'
-                } else {
-                    '?'
-                };
-                let url = Url::parse(&format!(
-                    "{}{separator}{}",
-                    realm.request_uri(),
-                    query(params)
-                ))?;
-                self.registry_send(
-                    repo,
-                    Method::GetOrPost,
-                    &Request {
-                        login: credentials,
-                        ..Request::new(&url, MAX_TOKEN)
-                    },
-                )?
-            }
-        };
-        if !reply.is_success() {
-            return Err(reply.failure(repo.redacted(), credentials));
-        }
-        let no_token = || Error::answer(realm.bare(), "the token is missing");
-        let response: TokenResponse =
-            serde_json::from_slice(&reply.body).map_err(|_| no_token())?;
-        let token = response.token.or(response.access_token);
-        let token = token
-            .filter(|token| !token.is_empty())
-            .ok_or_else(no_token)?;
-        let whence = credentials.map_or_else(
-            || EcoString::from("anonymous access"),
-            |credentials| credentials.whence.clone(),
-        );
-        Ok(Login::bearer(&token, whence))
+    fn server(&self) -> Url {
+        self.fetcher.registry_server(self.repo)
     }
+}
+
+/// The result of answering a challenge.
+enum Answer {
+    Login(Login),
+    /// The token service limits anonymous requests.
+    Refused(Reply),
+    /// The challenge asks for a password, and there is none.
+    Nothing,
+}
+
+fn default_scope(repo: &OciRepository, request: &Request<'_>) -> String {
+    let actions = if request.content.is_some() {
+        "pull,push"
+    } else {
+        "pull"
+    };
+    format!("repository:{}:{actions}", repo.repository)
+}
+
+/// Returns the key of a stored token.
+fn token_slot(
+    repo: &OciRepository,
+    request: &Request<'_>,
+    has_login: bool,
+) -> (EcoString, EcoString) {
+    let identity = if has_login { "login" } else { "anonymous" };
+    (
+        repo.registry.clone(),
+        eco_format!("{identity} {}", default_scope(repo, request)),
+    )
 }
 
 /// Builds a percent-encoded query string.

@@ -153,6 +153,9 @@ impl Mirror for Network {
                 provider => Some(provider.into()),
             },
         };
+        if access.provider.is_some() || source.secrets.iter().any(|secret| secret.data.is_empty()) {
+            source::internal::expect_login(fetcher, source.url);
+        }
         fetcher.register_access(source.url, access);
     }
 }

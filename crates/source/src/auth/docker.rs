@@ -1,14 +1,12 @@
 //! Registry credentials from Docker's `config.json` and compatible files, either inline or from
 //! a credential helper.
 
-use std::io::Write;
-use std::path::PathBuf;
-use std::process::{Command, Stdio};
-
-use ecow::{EcoString, eco_format};
+use ecow::EcoString;
 use serde_json::Value;
 
-use super::{Login, Variables, decoded_pair, home, read_small, variable, whence};
+use super::helper::Helpers;
+use super::locations::{self, Platform};
+use super::{Login, Variables, decoded_pair, read_small, whence};
 
 /// The key that these files use for Docker Hub.
 const DOCKER_HUB: &str = "https://index.docker.io/v1/";
@@ -17,85 +15,35 @@ const DOCKER_HUB: &str = "https://index.docker.io/v1/";
 #[derive(Default)]
 pub(super) struct DockerConfig {
     files: Vec<(EcoString, Value)>,
-    path: Option<std::ffi::OsString>,
+    helpers: Helpers,
 }
 
 impl DockerConfig {
     /// Reads the files set in the environment and the default files of Docker, Podman and Helm.
     pub fn open(environment: Variables<'_>) -> Self {
-        let files = config_paths(environment).into_iter().filter_map(|path| {
+        let paths = locations::registry_configs(Platform::CURRENT, environment);
+        let files = paths.into_iter().filter_map(|path| {
             let value = serde_json::from_slice(&read_small(&path)?).ok()?;
             Some((whence(&path), value))
         });
         DockerConfig {
             files: files.collect(),
-            path: environment("PATH"),
+            helpers: Helpers::default(),
         }
     }
 
-    pub fn login(&self, registry: &str) -> Option<Login> {
-        let mut files = self.files.iter();
-        files.find_map(|(whence, file)| {
-            helper(file, registry)
-                .and_then(|name| self.run_helper(&name, registry))
-                .or_else(|| inline_login(file, registry, whence))
-        })
-    }
-
-    /// Runs `docker-credential-<name> get`.
-    fn run_helper(&self, name: &str, registry: &str) -> Option<Login> {
-        // The name becomes part of a program name, so it must not be a path.
-        let is_name = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-        if name.is_empty() || !name.chars().all(is_name) {
-            return None;
-        }
-        let program = format!("docker-credential-{name}");
-        let paths = std::env::split_paths(self.path.as_ref()?);
-        let program = paths.map(|dir| dir.join(&program)).find(|p| p.is_file())?;
+    pub fn login(&self, environment: Variables<'_>, registry: &str) -> Option<Login> {
         let server = if is_docker_hub(registry) {
             DOCKER_HUB
         } else {
             registry
         };
-        let mut child = Command::new(program)
-            .arg("get")
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .ok()?;
-        child.stdin.take()?.write_all(server.as_bytes()).ok()?;
-        let output = child.wait_with_output().ok()?;
-        if !output.status.success() {
-            return None;
-        }
-        let output: Value = serde_json::from_slice(&output.stdout).ok()?;
-        let text = |key: &str| output.get(key).and_then(Value::as_str);
-        let (user, secret) = (text("Username")?, text("Secret")?);
-        let whence = eco_format!("the credential helper {name}");
-        Some(match user {
-            "<token>" => Login::identity(secret, whence),
-            user => Login::basic(user, secret, whence),
+        self.files.iter().find_map(|(whence, file)| {
+            helper(file, registry)
+                .and_then(|name| self.helpers.login(environment, &name, server))
+                .or_else(|| inline_login(file, registry, whence))
         })
     }
-}
-
-fn config_paths(environment: Variables<'_>) -> Vec<PathBuf> {
-    let mut config_paths = Vec::new();
-    let home = home(environment);
-    let config = variable(environment, "XDG_CONFIG_HOME")
-        .or_else(|| home.as_ref().map(|home| home.join(".config")));
-    config_paths.extend(variable(environment, "DOCKER_CONFIG").map(|dir| dir.join("config.json")));
-    config_paths.extend(variable(environment, "REGISTRY_AUTH_FILE"));
-    config_paths.extend(home.map(|home| home.join(".docker/config.json")));
-    let runtime = variable(environment, "XDG_RUNTIME_DIR");
-    config_paths.extend(runtime.map(|dir| dir.join("containers/auth.json")));
-    config_paths.extend(variable(environment, "HELM_REGISTRY_CONFIG"));
-    if let Some(config) = config {
-        config_paths.push(config.join("containers/auth.json"));
-        config_paths.push(config.join("helm/registry/config.json"));
-    }
-    config_paths
 }
 
 /// Returns the name of the credential helper for a registry.
@@ -184,32 +132,14 @@ mod tests {
         }
     }
 
-    #[cfg(unix)]
     #[test]
-    fn runs_credential_helper() {
-        use std::os::unix::fs::PermissionsExt;
-        let directory = tempfile::tempdir().unwrap();
-        let program = directory.path().join("docker-credential-test");
-        let script = "#!/bin/sh\nread server\nprintf '{\"Username\": \"%s\", \"Secret\": \"s\"}' \"$server\"\n";
-        std::fs::write(&program, script).unwrap();
-        std::fs::set_permissions(&program, std::fs::Permissions::from_mode(0o755)).unwrap();
-        let config = |json: &str| DockerConfig {
-            files: vec![("file".into(), serde_json::from_str(json).unwrap())],
-            path: Some(directory.path().as_os_str().to_owned()),
-        };
-        let helper = "the credential helper test";
-        let own = config(r#"{"credHelpers": {"ghcr.io": "test"}}"#);
-        assert_eq!(
-            own.login("ghcr.io"),
-            Some(Login::basic("ghcr.io", "s", helper))
-        );
-        assert_eq!(own.login("quay.io"), None);
-        let store = config(r#"{"credsStore": "test"}"#);
-        assert_eq!(
-            store.login("docker.io"),
-            Some(Login::basic(DOCKER_HUB, "s", helper))
-        );
-        let path = config(r#"{"credsStore": "../test"}"#);
-        assert_eq!(path.login("docker.io"), None);
+    fn a_registry_has_its_own_helper_or_the_store() {
+        let mut file =
+            serde_json::json!({"credHelpers": {"ghcr.io": "own", "index.docker.io": "hub"}});
+        assert_eq!(helper(&file, "ghcr.io").as_deref(), Some("own"));
+        assert_eq!(helper(&file, "docker.io").as_deref(), Some("hub"));
+        assert_eq!(helper(&file, "quay.io"), None);
+        file["credsStore"] = "store".into();
+        assert_eq!(helper(&file, "quay.io").as_deref(), Some("store"));
     }
 }

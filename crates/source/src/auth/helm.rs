@@ -5,7 +5,8 @@ use std::path::Path;
 use ecow::EcoString;
 use yaml::{FileId, Node};
 
-use super::{Login, Variables, home, read_small, variable, whence};
+use super::locations::{self, Platform};
+use super::{Login, Variables, read_small, whence};
 use crate::http::TlsFiles;
 use crate::url::Url;
 
@@ -22,15 +23,8 @@ struct Entry {
 impl HelmRepositories {
     /// Reads `$HELM_REPOSITORY_CONFIG`, or else the file in the user's configuration directory.
     pub fn open(environment: Variables<'_>) -> Self {
-        let path = variable(environment, "HELM_REPOSITORY_CONFIG").or_else(|| {
-            let config = variable(environment, "HELM_CONFIG_HOME");
-            let config = config.or_else(|| {
-                let base = variable(environment, "XDG_CONFIG_HOME");
-                let base = base.or_else(|| Some(home(environment)?.join(".config")));
-                Some(base?.join("helm"))
-            });
-            Some(config?.join("repositories.yaml"))
-        });
+        let candidates = locations::helm_repositories(Platform::CURRENT, environment);
+        let path = candidates.into_iter().find(|path| path.is_file());
         let entries = path.and_then(|path| {
             let text = String::from_utf8(read_small(&path)?).ok()?;
             let root = yaml::sigs_to_json(&text, FileId::NONE, false).ok()?;

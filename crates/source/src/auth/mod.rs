@@ -7,11 +7,14 @@
 mod aws;
 mod docker;
 mod helm;
+mod helper;
+mod locations;
 pub(crate) mod netrc;
+pub(crate) mod order;
 mod pull_secret;
 mod ssh;
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::ffi::OsString;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -21,7 +24,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ecow::{EcoString, eco_format};
 
-use crate::http::{Proxy, TlsFiles};
+use crate::http::{Client, Method, Proxy, Request, TlsFiles};
 use crate::lock;
 use crate::url::Url;
 #[cfg(feature = "bucket")]
@@ -29,6 +32,7 @@ pub(crate) use aws::Keys;
 use docker::DockerConfig;
 use helm::HelmRepositories;
 use netrc::Netrc;
+use order::{Order, Outcome};
 pub use pull_secret::pull_secret_login;
 pub use ssh::SshKey;
 
@@ -145,9 +149,12 @@ pub type Environment = Arc<dyn Fn(&str) -> Option<OsString> + Send + Sync>;
 pub struct Credentials {
     environment: Environment,
     netrc: OnceLock<Netrc>,
-    docker: OnceLock<DockerConfig>,
+    /// Shared within a run, so that a credential helper runs once per host.
+    docker: Arc<OnceLock<DockerConfig>>,
     helm: OnceLock<HelmRepositories>,
     registered: Mutex<HashMap<EcoString, Access>>,
+    /// The URLs of sources that name credentials, which may be unreadable.
+    authenticated: Mutex<HashSet<EcoString>>,
 }
 
 impl Credentials {
@@ -156,9 +163,10 @@ impl Credentials {
         Credentials {
             environment,
             netrc: OnceLock::new(),
-            docker: OnceLock::new(),
+            docker: Arc::default(),
             helm: OnceLock::new(),
             registered: Mutex::default(),
+            authenticated: Mutex::default(),
         }
     }
 
@@ -177,15 +185,43 @@ impl Credentials {
     pub fn access(&self, address: &str) -> Access {
         let registered = lock(&self.registered);
         let key = address_key(address);
-        let mut candidate = Some(key.as_str());
-        while let Some(address) = candidate {
-            if let Some(access) = registered.get(address) {
-                return access.clone();
-            }
-            let parent = address.rsplit_once('/').map(|(parent, _)| parent);
-            candidate = parent.filter(|parent| !parent.ends_with('/'));
+        let found = with_parents(&key).find_map(|address| registered.get(address));
+        found.cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn share_helpers(&mut self, earlier: &Credentials) {
+        self.docker = earlier.docker.clone();
+    }
+
+    /// Records that Flux authenticates to a source, so that local credentials are tried first.
+    pub(crate) fn expect_login(&self, address: &str) {
+        lock(&self.authenticated).insert(address_key(address));
+    }
+
+    pub(crate) fn order(&self, address: &str) -> Order {
+        let authenticated = lock(&self.authenticated);
+        if with_parents(&address_key(address)).any(|address| authenticated.contains(address)) {
+            Order::LoginFirst
+        } else {
+            Order::AnonymousFirst
         }
-        Access::default()
+    }
+
+    /// Sends a `GET` request with the credentials for `owner`: the request's own, those in that
+    /// URL, or else local ones.
+    pub(crate) fn get(&self, client: &Client, request: &Request<'_>, owner: &Url) -> Outcome {
+        let local = || self.login_for_server(owner);
+        if request.login.is_some() || owner.user().is_some() {
+            let login = request.login.cloned().or_else(local);
+            let result = client.send(&Request {
+                login: login.as_ref(),
+                ..*request
+            });
+            return (result, login);
+        }
+        order::with_either_identity(self.order(&owner.bare()), &local, &|login, handling| {
+            client.send_handled(Method::GetOrPost, &Request { login, ..*request }, handling)
+        })
     }
 
     /// Returns credentials from the URL itself, Helm's configuration or `.netrc`, in that
@@ -205,7 +241,8 @@ impl Credentials {
     /// Returns registry credentials from Docker-style configuration or `.netrc`.
     pub fn login_for_registry(&self, registry: &str) -> Option<Login> {
         let docker = || DockerConfig::open(&*self.environment);
-        let found = self.docker.get_or_init(docker).login(registry);
+        let docker = self.docker.get_or_init(docker);
+        let found = docker.login(&*self.environment, registry);
         found.or_else(|| {
             let url = Url::parse(&format!("https://{registry}/")).ok()?;
             self.netrc().login(&url)
@@ -232,6 +269,14 @@ impl Credentials {
 fn address_key(address: &str) -> EcoString {
     let redacted = crate::url::redacted(address);
     redacted.trim_end_matches('/').into()
+}
+
+/// Returns a normalized URL, and then each of its parents.
+fn with_parents(address: &str) -> impl Iterator<Item = &str> {
+    std::iter::successors(Some(address), |address| {
+        let (parent, _) = address.rsplit_once('/')?;
+        Some(parent).filter(|parent| !parent.ends_with('/'))
+    })
 }
 
 type Variables<'a> = &'a dyn Fn(&str) -> Option<OsString>;

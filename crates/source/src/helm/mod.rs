@@ -21,10 +21,12 @@ use crate::{Error, Login, conditional, lock, nearest};
 const MAX_INDEX: u64 = 50 << 20;
 /// The maximum chart size in bytes: source-controller's `--helm-chart-max-size`.
 const MAX_CHART: u64 = 10 << 20;
+const GZIP_MAGIC: &[u8] = b"\x1f\x8b";
 
 /// A chart repository and its connection settings.
 struct Repository {
     url: Url,
+    /// The credentials from the source's Secret.
     login: Option<Login>,
     tls: Option<TlsFiles>,
     proxy: Option<Proxy>,
@@ -107,19 +109,23 @@ impl Fetcher {
         known: Option<&Record>,
     ) -> Result<FetchOutcome, Error> {
         let at = repository.url.below("index.yaml");
-        let reply = self.client.send(&Request {
+        let request = Request {
             headers: &conditional::request_headers(known),
             login: repository.login.as_ref(),
             tls: repository.tls.as_ref(),
             proxy: repository.proxy.as_ref(),
             ..Request::new(&at, MAX_INDEX)
-        })?;
+        };
+        let (reply, login) = self
+            .credentials
+            .get(&self.client, &request, &repository.url);
+        let reply = reply?;
         if conditional::is_not_modified(&reply, known) {
             return Ok(FetchOutcome::NotModified);
         }
         if !reply.is_success() {
             let location = repository.url.bare();
-            return Err(match reply.failure(location, repository.login.as_ref()) {
+            return Err(match reply.failure(location, login.as_ref()) {
                 Error::RepositoryMissing(_) => Error::RepositoryMissing(at.bare()),
                 other => other,
             });
@@ -163,7 +169,7 @@ impl Fetcher {
             eco_format!("chart {chart} {version} of {}", url.bare()),
             Validity::Permanent,
         );
-        let (bytes, _) = self.content(&lookup, || {
+        let (bytes, record) = self.content(&lookup, || {
             let repository = self.repository(address, url.clone());
             let fetched = self.fetch_archive(&repository, &at, digest.as_ref());
             if matches!(fetched, Err(Error::RepositoryMissing(_))) {
@@ -171,6 +177,12 @@ impl Fetcher {
             }
             fetched
         })?;
+        if digest.is_some_and(|digest| digest != record.digest) {
+            self.notice(eco_format!(
+                "{} does not have the digest that the index lists; Flux does not compare them",
+                lookup.what
+            ));
+        }
         Ok(bytes)
     }
 
@@ -213,21 +225,33 @@ impl Fetcher {
             });
         }
         let is_own = repository.url.same_server(at) || repository.pass_credentials;
-        let login_for_server = (!is_own)
-            .then(|| self.credentials.login_for_server(at))
-            .flatten();
-        let login = repository.login.as_ref().filter(|_| is_own);
-        let login = login.or(login_for_server.as_ref());
-        let reply = self.client.send(&Request {
-            login,
+        let request = Request {
             tls: repository.tls.as_ref().filter(|_| is_own),
             proxy: repository.proxy.as_ref(),
             ..Request::new(at, MAX_CHART)
-        })?;
+        };
+        let (reply, login) = if repository.url.is_secure() && !at.is_secure() {
+            // An index must not be able to make us send credentials in clear text.
+            (self.client.send(&request), None)
+        } else if is_own {
+            let request = Request {
+                login: repository.login.as_ref(),
+                ..request
+            };
+            self.credentials
+                .get(&self.client, &request, &repository.url)
+        } else {
+            self.credentials.get(&self.client, &request, at)
+        };
+        let reply = reply?;
         if !reply.is_success() {
-            return Err(reply.failure(at.bare(), login));
+            return Err(reply.failure(at.bare(), login.as_ref()));
         }
-        check_digest(&reply.body, digest, &at.bare())?;
+        // Neither Helm nor Flux compares the digest, so wrong ones stay published. It still keeps
+        // an error page out of the cache.
+        if !reply.body.starts_with(GZIP_MAGIC) {
+            check_digest(&reply.body, digest, &at.bare())?;
+        }
         Ok(Fetched {
             bytes: reply.body,
             facts: Facts::new(),
@@ -243,7 +267,7 @@ impl Fetcher {
             ..
         } = self.credentials.access(address);
         Repository {
-            login: login.or_else(|| self.credentials.login_for_server(&url)),
+            login,
             tls: tls.or_else(|| self.credentials.tls_for_server(&url)),
             proxy,
             pass_credentials,
