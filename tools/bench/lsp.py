@@ -4,7 +4,7 @@
 Each run has an empty cache directory, so the charts must be in a mirror. Flags after `--` go to
 both commands:
 
-    lsp.py target/release/fluxlint REPOSITORY... -- --offline --config mirror.yaml
+    lsp.py target/dist/fluxlint REPOSITORY... -- --offline --config mirror.yaml
 """
 
 import argparse
