@@ -15,7 +15,7 @@ use crate::cache::{Digest, Facts, key};
 use crate::fetch::{Fetched, Fetcher, Lookup, Validity};
 use crate::helm::check_digest;
 use crate::http::link::next_page;
-use crate::http::{Reply, Request};
+use crate::http::{Probe, Reply, Request};
 use crate::listing::{Generation, Timestamped};
 use crate::oci_manifest::{ACCEPT, Descriptor, HELM_CHART, Manifest};
 use crate::timings::Phase;
@@ -140,10 +140,10 @@ impl Fetcher {
                 ..Request::new(&repo.https.with_path("/v2/"), MAX_MANIFEST)
             });
             match status {
-                None => http.clone(),
+                Probe::Failed => http.clone(),
                 // Port 443 belongs to something other than the registry.
-                Some(404) if http.port() != repo.https.port() => http.clone(),
-                Some(_) => repo.https.clone(),
+                Probe::Status(404) if http.port() != repo.https.port() => http.clone(),
+                Probe::Status(_) | Probe::Inconclusive => repo.https.clone(),
             }
         });
         server.clone()

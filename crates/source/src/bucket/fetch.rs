@@ -15,6 +15,7 @@ use crate::auth::Keys;
 use crate::cache::Facts;
 use crate::fetch::{Fetched, Fetcher};
 use crate::http::Reply;
+use crate::http::{has_fallback, with_fallback};
 use crate::url::Url;
 
 /// The maximum object size in bytes. Larger objects are unlikely to be manifests and are
@@ -153,8 +154,10 @@ impl Reader<'_> {
 
     /// Downloads a batch of objects concurrently and returns them in order.
     fn get(&self, batch: &[Object]) -> Result<Vec<Option<Vec<u8>>>, Error> {
+        let has_copy = has_fallback();
         std::thread::scope(|scope| {
-            let spawn = |object| scope.spawn(move || self.object(object));
+            let spawn =
+                |object| scope.spawn(move || with_fallback(has_copy, || self.object(object)));
             let threads: Vec<_> = batch.iter().map(spawn).collect();
             let panicked = |_| {
                 Err(Error::answer(

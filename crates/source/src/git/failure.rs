@@ -92,13 +92,17 @@ fn error(stderr: &str, at: &EcoString, host: &EcoString, sent: Option<EcoString>
             sent,
         };
     }
-    if has(&[
-        "not found",
-        "returned error: 404",
-        "does not appear to be a git repository",
-        "does not exist",
-        "No such file or directory",
-    ]) {
+    // After `insteadOf` or with a missing program, these words do not describe the source's URL.
+    let is_about_source = !at.starts_with("http") || stderr.contains(at.trim_end_matches('/'));
+    if is_about_source
+        && has(&[
+            "not found",
+            "returned error: 404",
+            "does not appear to be a git repository",
+            "does not exist",
+            "No such file or directory",
+        ])
+    {
         return Error::RepositoryMissing(at.clone());
     }
     if has(&["Operation too slow", "too slow"]) {
@@ -139,6 +143,21 @@ pub(super) fn first_line(stderr: &str) -> EcoString {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_url_of_the_source_can_be_missing() {
+        for (stderr, class) in [
+            (
+                "fatal: repository 'https://h/r/' not found",
+                "repository-missing",
+            ),
+            ("fatal: repository 'https://mirror/r/' not found", "answer"),
+            ("my-ssh: 1: my-ssh: not found", "answer"),
+        ] {
+            let failure = classify(stderr, &"https://h/r".into(), &"h".into(), None);
+            assert_eq!(failure.error.class(), class, "{stderr}");
+        }
+    }
 
     #[test]
     fn classifies_failures_and_redacts_credentials() {

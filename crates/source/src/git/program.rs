@@ -319,7 +319,9 @@ impl<'a> Git<'a> {
             } = guard;
             settings.set("http.curloptResolve", format!("{name}:{port}:{address}"));
         }
-        if guard.is_some() || self.login.is_some() {
+        // Git would follow a redirect from HTTPS to HTTP, and send a `.netrc` login there.
+        let is_https = self.transport == Transport::Http && self.is_secure();
+        if guard.is_some() || self.login.is_some() || is_https {
             settings.set("http.followRedirects", "false");
         }
         settings

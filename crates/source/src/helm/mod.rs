@@ -225,8 +225,17 @@ impl Fetcher {
             });
         }
         let is_own = repository.url.same_server(at) || repository.pass_credentials;
+        // source-controller trusts the repository's CA for its archives on any host.
+        let elsewhere = repository.tls.as_ref().map(|tls| TlsFiles {
+            alone: false,
+            ..tls.without_client()
+        });
         let request = Request {
-            tls: repository.tls.as_ref().filter(|_| is_own),
+            tls: if is_own {
+                repository.tls.as_ref()
+            } else {
+                elsewhere.as_ref()
+            },
             proxy: repository.proxy.as_ref(),
             ..Request::new(at, MAX_CHART)
         };

@@ -31,7 +31,7 @@ pub(crate) fn with_fallback<T>(has_copy: bool, fetch: impl FnOnce() -> T) -> T {
     fetch()
 }
 
-pub(super) fn has_fallback() -> bool {
+pub(crate) fn has_fallback() -> bool {
     HAS_FALLBACK.get()
 }
 
@@ -55,20 +55,35 @@ impl Losses {
 
 /// The losses of all hosts, until the first of them answers. Without a network, a run would
 /// otherwise spend one budget after another.
-pub(super) struct Outage(Mutex<Option<Losses>>);
+pub(super) struct Outage(Mutex<Option<OutageLosses>>);
+
+#[derive(Clone, Copy, Default)]
+struct OutageLosses {
+    all: Losses,
+    /// Those of short attempts. One dead host must not keep all others from being refreshed.
+    with_fallback: Losses,
+}
 
 impl Outage {
     pub fn new() -> Self {
-        Outage(Mutex::new(Some(Losses::default())))
+        Outage(Mutex::new(Some(OutageLosses::default())))
     }
 
     pub fn losses(&self) -> Losses {
-        lock(&self.0).unwrap_or_default()
+        let losses = lock(&self.0).unwrap_or_default();
+        if has_fallback() {
+            losses.with_fallback
+        } else {
+            losses.all
+        }
     }
 
     pub fn add(&self, from: Instant, to: Instant) {
         if let Some(losses) = &mut *lock(&self.0) {
-            *losses = losses.plus(from, to);
+            losses.all = losses.all.plus(from, to);
+            if has_fallback() {
+                losses.with_fallback = losses.with_fallback.plus(from, to);
+            }
         }
     }
 
@@ -78,8 +93,12 @@ impl Outage {
 }
 
 impl NetworkLimits {
-    pub(super) fn short_budget(&self) -> Duration {
-        SHORT_BUDGET.min(self.longest_pause)
+    fn budget(&self) -> Duration {
+        self.connect.saturating_add(self.idle)
+    }
+
+    fn short_budget(&self) -> Duration {
+        SHORT_BUDGET.min(self.budget())
     }
 
     /// Returns the delay after a number of failures in a row.
@@ -91,13 +110,13 @@ impl NetworkLimits {
     }
 
     pub(super) fn longest_backoff(&self) -> Duration {
-        self.longest_pause / 8
+        self.longest_pause.min(self.budget() / 8)
     }
 
     /// Whether a request may wait, given the losses at the end of that wait. The rest of the
     /// budget is kept for first attempts, so that one failing path does not disable its host.
     pub(super) fn allows_wait(&self, lost: Duration) -> bool {
-        lost <= self.longest_pause - self.longest_backoff()
+        lost <= self.budget() - self.longest_backoff()
     }
 
     /// Returns the limits for one attempt, or `None` if there is no time for it. `host` and
@@ -110,12 +129,10 @@ impl NetworkLimits {
             }
             short.saturating_sub(outage).max(short / 3)
         } else {
-            if host >= self.longest_pause {
+            if host >= self.budget() {
                 return None;
             }
-            self.longest_pause
-                .saturating_sub(host.max(outage))
-                .max(short)
+            self.budget().saturating_sub(host.max(outage)).max(short)
         };
         Some(NetworkLimits {
             connect: self.connect.min(left),
@@ -143,6 +160,14 @@ mod tests {
             losses = losses.plus(start + seconds(from), start + seconds(to));
         }
         assert_eq!(losses.total, seconds(13));
+    }
+
+    #[test]
+    fn a_dead_host_leaves_the_short_attempts_of_others() {
+        let (outage, start) = (Outage::new(), Instant::now());
+        outage.add(start, start + seconds(20));
+        assert_eq!(outage.losses().total, seconds(20));
+        assert_eq!(with_fallback(true, || outage.losses().total), seconds(0));
     }
 
     #[test]

@@ -276,7 +276,8 @@ impl Host {
     fn may_wait(&self, state: &State, call: &Call<'_>, until: Instant) -> bool {
         let from = state.unanswered_since(call.started);
         let fits = |losses: Losses| self.limits.allows_wait(losses.plus(from, until).total);
-        !has_fallback() && fits(state.losses) && fits(self.outage.losses())
+        let is_short = until.saturating_duration_since(Instant::now()) <= self.limits.longest_pause;
+        !has_fallback() && is_short && fits(state.losses) && fits(self.outage.losses())
     }
 
     fn lose(&self, state: &mut State, started: Instant, until: Instant) {

@@ -39,7 +39,7 @@ use crate::auth::Login;
 use crate::url::Url;
 use crate::{Cancellation, Error, lock};
 use budget::Outage;
-pub(crate) use budget::with_fallback;
+pub(crate) use budget::{has_fallback, with_fallback};
 use forward::ForwardConnector;
 use host::Host;
 pub(crate) use host::{Call, Trust};
@@ -53,6 +53,8 @@ pub(crate) use tls::Verification;
 const MAX_REDIRECTS: usize = 10;
 
 /// Timeouts, retries and concurrency.
+///
+/// A [`Client`] loses at most `connect` plus `idle` to one host, over all failed attempts and delays.
 #[derive(Clone, Copy, Debug)]
 pub struct NetworkLimits {
     /// The timeout for DNS resolution and for connecting.
@@ -72,7 +74,7 @@ pub struct NetworkLimits {
     pub tries: u32,
     /// The delay before the first retry, doubled for each further one.
     pub pause: Duration,
-    /// The time that a [`Client`] may lose to one host, over all its failed attempts and delays.
+    /// The maximum delay before a retry.
     pub longest_pause: Duration,
     /// The maximum number of concurrent requests per host.
     pub parallel: usize,
@@ -89,7 +91,7 @@ impl Default for NetworkLimits {
             whole: Duration::from_secs(600),
             tries: 4,
             pause: Duration::from_millis(500),
-            longest_pause: Duration::from_secs(40),
+            longest_pause: Duration::from_secs(60),
             parallel: 6,
         }
     }
@@ -231,6 +233,14 @@ struct AgentKey {
     is_secure: bool,
 }
 
+/// Whether a server supports HTTPS.
+pub(crate) enum Probe {
+    Status(u16),
+    Failed,
+    /// The time budget did not allow a full attempt.
+    Inconclusive,
+}
+
 /// A blocking HTTP client.
 pub struct Client {
     limits: NetworkLimits,
@@ -293,22 +303,32 @@ impl Client {
         lock(&self.notices).clone()
     }
 
-    /// Returns the status of one attempt over HTTPS, whatever the server's certificate. The caller
-    /// falls back to plain HTTP.
-    pub(crate) fn probe(&self, request: &Request<'_>) -> Option<u16> {
+    /// Makes one attempt over HTTPS, whatever the server's certificate.
+    pub(crate) fn probe(&self, request: &Request<'_>) -> Probe {
         let at = request.url;
         let plain = self.host("http", at.authority(), request.proxy);
-        let limits = plain.attempt_limits()?;
+        let Some(limits) = plain.attempt_limits() else {
+            return Probe::Inconclusive;
+        };
         let sent = Instant::now();
-        match self.send_once(Method::GetOrPost, request, Verification::Skip, at, &limits) {
-            Ok(reply) => return Some(reply.status),
-            // Unless the port is the default, plain HTTP goes to the same silent socket.
-            Err(failure) if at.port() != 443 && sent.elapsed() >= limits.connect => {
-                plain.record_timeout(sent, failure.error);
-            }
-            Err(_) => {}
+        let failure =
+            match self.send_once(Method::GetOrPost, request, Verification::Skip, at, &limits) {
+                Ok(reply) => return Probe::Status(reply.status),
+                Err(failure) => failure,
+            };
+        if sent.elapsed() < limits.connect {
+            return Probe::Failed;
         }
-        None
+        // Unless the port is the default, plain HTTP goes to the same silent socket.
+        if at.port() != 443 {
+            plain.record_timeout(sent, failure.error.clone());
+        }
+        if limits.connect < self.limits.connect {
+            self.host("https", at.authority(), request.proxy)
+                .record_timeout(sent, failure.error);
+            return Probe::Inconclusive;
+        }
+        Probe::Failed
     }
 
     /// Like [`Client::send`], but returns a redirect for which `is_final` is true.

@@ -95,7 +95,8 @@ fn a_silent_host_uses_one_budget() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let directory = tempfile::tempdir().unwrap();
     let mut options = patient(directory.path());
-    options.patience.longest_pause = Duration::from_millis(100);
+    options.patience.connect = Duration::from_millis(100);
+    options.patience.idle = Duration::from_millis(100);
     let fetcher = Fetcher::new(options);
     let address = silent.local_addr().unwrap();
     assert_eq!(fetch_twelve(&fetcher, &format!("http://{address}")), 0);
@@ -104,8 +105,8 @@ fn a_silent_host_uses_one_budget() {
         let error = fetcher.git_commit(&url, "main", &|_, _| None).unwrap_err();
         assert!(error.is_temporary(), "{error}");
     }
-    // One for each transport, and one more if a timer ends early.
-    assert!((2..=3).contains(&fetcher.statistics().traffic.requests));
+    // Two timeouts for each transport, and one more if a timer ends early.
+    assert!((2..=6).contains(&fetcher.statistics().traffic.requests));
 }
 
 #[test]

@@ -24,7 +24,7 @@ pub fn options(directory: &Path) -> Options {
         whole: Duration::from_secs(20),
         tries: 3,
         pause: Duration::from_millis(10),
-        longest_pause: Duration::from_secs(40),
+        longest_pause: Duration::from_secs(2),
         parallel: 4,
     };
     options.environment = Arc::new(move |name| (name == "HOME").then(|| home.clone()));

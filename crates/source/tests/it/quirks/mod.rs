@@ -105,6 +105,21 @@ impl Upstream {
         self.compare(source, Ok(()));
     }
 
+    /// For a quirk that the library of the newest Flux tolerates, and an older `crane` does not.
+    fn downloads_since(self, version: [u32; 3], source: impl Fn() -> Source) {
+        let installed = testkit::program("crane").map(|crane| {
+            let output = Command::new(crane).arg("version").output().unwrap().stdout;
+            let text = String::from_utf8(output).unwrap();
+            let numbers = text.trim().trim_start_matches('v').split('.');
+            Vec::from_iter(numbers.map_while(|number| number.parse::<u32>().ok()))
+        });
+        if installed.is_some_and(|installed| installed[..] >= version[..]) {
+            return self.downloads(source);
+        }
+        eprintln!("skipped the comparison, which needs crane {version:?}");
+        assert_eq!(fetch(&source()).unwrap(), *CHART);
+    }
+
     /// `class` is that of our error.
     fn fails(self, class: &str, source: impl Fn() -> Source) {
         self.compare(source, Err(class));

@@ -261,12 +261,14 @@ fn vanity_domain() -> impl Handler {
 
 #[test]
 fn challenge_from_a_redirected_host() {
-    Crane.downloads(|| registry(with_tokens(anonymous_tokens, vanity_domain())));
+    Crane.downloads_since([0, 21, 9], || {
+        registry(with_tokens(anonymous_tokens, vanity_domain()))
+    });
 }
 
 #[test]
 fn redirected_host_gets_no_password() {
-    Crane.downloads(|| {
+    Crane.downloads_since([0, 21, 9], || {
         registry(with_tokens(private_tokens, vanity_domain())).with_password(PASSWORD)
     });
 }
