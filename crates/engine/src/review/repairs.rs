@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::EcoString;
 use flux::internal::Listings;
+use model::internal::{FetchCause, Unfetched, unfetched};
 use model::{Component, ComponentId, ComponentKey, Object, Rendered, RenderedEntrypoint, State};
 use transition::internal::{InactiveDeletion, may_hold_data, unbuilt_deletion};
 
@@ -47,6 +48,12 @@ pub(crate) fn restore_failed([base, head]: &mut [Revision<'_>; 2]) -> Result<Vec
                 continue;
             }
             let found = history.last_working([base, head], rendered, old);
+            // A repository that is gone fails every commit, while the cluster still runs its content.
+            let is_gone =
+                |it: &Unfetched| it.component == id && it.error.cause == FetchCause::NotFound;
+            if found.is_none() && unfetched(rendered).any(is_gone) {
+                continue;
+            }
             let mut repair = Repair {
                 entrypoint: path.clone(),
                 component: old.key.clone(),

@@ -393,3 +393,15 @@ fn an_outage_fails_no_review_whose_charts_are_cached() {
         assert!(!cold.contains(r#""verdict":"safe""#), "{cold}");
     }
 }
+
+#[test]
+fn removing_a_release_whose_repository_is_gone_is_not_proven() {
+    let server = serve(respond);
+    let spec = format!("url: '{}'", server.http("/moved"));
+    let repo = cluster(&release("HelmRepository", "app", "app", &spec));
+    repo.commit();
+    repo.write("cluster/apps.yaml", "");
+    repo.commit();
+    let answer = run(&repo, &TempRepo::new(), &["review", "--base", "HEAD~1"]);
+    assert!(answer.starts_with("not proven"), "{answer}");
+}

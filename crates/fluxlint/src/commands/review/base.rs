@@ -68,10 +68,7 @@ fn is_checkout_of_target(args: &ReviewArgs, head: &Project, base: &Project) -> b
     let Some(commit) = variable("GITHUB_SHA").filter(|_| is_event("pull_request_target")) else {
         return false;
     };
-    match head.revision() {
-        Some(revision) => revision == commit,
-        None => head.base(&commit).is_ok_and(|it| is_own_base(head, &it)),
-    }
+    head.base(&commit).is_ok_and(|it| is_own_base(head, &it))
 }
 
 /// Whether tracked files differ from the checked out commit, as after `git merge --no-commit`.

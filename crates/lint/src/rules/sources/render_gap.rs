@@ -37,7 +37,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             }
         }
     }
-    for (what, locations) in gaps {
+    for (what, mut locations) in gaps {
+        locations.sort_by_key(|(at, _)| linked.name(*at));
         gap(linked, what, &locations, sink);
     }
     too_deep(linked, sink);
