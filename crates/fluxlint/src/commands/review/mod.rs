@@ -13,7 +13,7 @@ use std::time::Instant;
 
 use engine::internal::{Account, Focus, Reviewed};
 use engine::{Analysis, AnalysisOptions, Comparison, Error, Project, RenderOptions};
-use lint::{Finding, Selection, Severity};
+use lint::{Finding, Selection};
 use model::RenderedEntrypoint;
 use report::TextOptions;
 use report::internal::review::{Base, Condition, Gap, Part, Reader, Review, Shard, Weight};
@@ -188,8 +188,7 @@ impl Reviewer<'_> {
                    part: &mut Part,
                    rendered: &RenderedEntrypoint,
                    finding: &Finding| {
-            // Timing advice counts only if the configuration sets its severity.
-            let counts = finding.is_existing() || analysis.is_failure(finding, Severity::Warning);
+            let counts = outcome::counts(analysis, finding);
             match accepted.object(finding) {
                 Some(object) => part.accepted.push(object),
                 // The race ends by itself, and a running cluster has the webhook already.

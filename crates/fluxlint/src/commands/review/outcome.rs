@@ -90,13 +90,18 @@ impl<'a> Findings<'a> {
 
     /// Returns the errors and warnings that count for the answer, and the existing ones.
     pub fn all(&self) -> Vec<Finding> {
-        let counts = |it: &&Finding| {
-            it.is_existing() && it.severity > Severity::Info
-                || self.analysis.is_failure(it, Severity::Warning)
-        };
-        let current = self.analysis.findings().filter(counts).cloned();
+        let findings = self.analysis.findings();
+        let current = findings.filter(|it| counts(self.analysis, it)).cloned();
         current.chain(self.postponed()).collect()
     }
+}
+
+/// Returns whether a review lists or counts `finding`, new or existing. Timing advice counts only
+/// if the configuration sets its severity.
+pub fn counts(analysis: &Analysis, finding: &Finding) -> bool {
+    let mut as_new = finding.clone();
+    as_new.status = None;
+    analysis.is_failure(&as_new, Severity::Warning)
 }
 
 /// Identifies a finding across analyses of the same files.
