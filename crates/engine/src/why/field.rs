@@ -352,7 +352,15 @@ impl Tracer<'_> {
                 Some(_) => node.span == object.node.span,
                 None => own.as_ref().is_some_and(|own| own.file == at.file),
             };
-            if let Some(at) = self.locate(node.span).filter(|at| !is_own(at)) {
+            // A patch repeats these fields only to select the object.
+            let is_identity = matches!(
+                display_path(path).as_str(),
+                "apiVersion" | "kind" | "metadata.name" | "metadata.namespace"
+            );
+            if let Some(at) = self
+                .locate(node.span)
+                .filter(|at| !is_identity && !is_own(at))
+            {
                 others
                     .entry(at.file.clone())
                     .or_insert_with(|| (at, path.to_vec(), 0))

@@ -65,7 +65,6 @@ metadata:
   namespace: default
 spec:
   replicas: 3
-
 ---
 # Source: shop/templates/test.yaml
 kind: Pod
@@ -128,6 +127,7 @@ metadata:
   namespace: default
 spec:
   replicas: 1
+
 
 "#]]);
     template(&dir, &["shop", "-s", "templates/x.yaml"])

@@ -86,9 +86,12 @@ fn a_release_has_manifests_hooks_notes_and_crds() {
     assert_eq!(
         manifests,
         [
-            ("a/templates/all.yaml", "kind: Secret"),
+            ("a/templates/all.yaml", "kind: Secret\n"),
             ("a/charts/child/templates/map.yaml", "kind: ConfigMap\n"),
-            ("a/templates/all.yaml", "kind: Service\nmetadata: {name: r}"),
+            (
+                "a/templates/all.yaml",
+                "kind: Service\nmetadata: {name: r}\n"
+            ),
         ]
     );
     assert_eq!(output.hooks.len(), 1);

@@ -40,7 +40,7 @@ pub fn all(project: &Project, files: &[ChangedFile]) -> Result<(), Error> {
     let mut changes = Vec::new();
     for file in files {
         let path = root.join(file.path.as_str());
-        require_replaceable(&path, file).map_err(|error| {
+        require_replaceable(&root, &path, file).map_err(|error| {
             Error::new(format!("cannot fix {}", file.path))
                 .because(error)
                 .help("no file was changed; run the command again")
@@ -50,10 +50,13 @@ pub fn all(project: &Project, files: &[ChangedFile]) -> Result<(), Error> {
     output::replace_all(&changes)
 }
 
-/// Requires that a file is the one that was checked, and writable. `path` has a canonical root.
-fn require_replaceable(path: &Path, file: &ChangedFile) -> io::Result<()> {
-    // On macOS the canonical path has the case on disk, which can differ from that in Git.
-    if !path.canonicalize()?.as_os_str().eq_ignore_ascii_case(path) {
+/// Requires that a file below `root` is the one that was checked, and writable.
+fn require_replaceable(root: &Path, path: &Path, file: &ChangedFile) -> io::Result<()> {
+    if path
+        .ancestors()
+        .take_while(|it| *it != root)
+        .any(Path::is_symlink)
+    {
         return Err(io::Error::other("its path contains a symbolic link"));
     }
     if *fs::read(path)? != *file.old {
