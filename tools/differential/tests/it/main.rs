@@ -42,6 +42,8 @@ fn difference(what: &str, native: &Result<String, String>, answer: &Response) ->
     match (native, &answer.error) {
         (Ok(got), None) if *got == expected => None,
         (Err(_), Some(_)) => None,
+        // Only the Go of Flux 2.10 accepts integer keys; see the limits of FL-V016.
+        (Err(error), None) if error.ends_with("map[interface {}]interface {}") => None,
         (got, error) => Some(format!(
             "{what}\n  native   {got:?}\n  upstream {:?}",
             error.as_ref().map_or(Ok(&expected), Err)
