@@ -22,4 +22,6 @@ case "${PRE_COMMIT_REMOTE_BRANCH:-}" in
     ;;
 esac
 
+# Of a push with several branches, pre-commit passes only the first.
+echo "reviewing only ${PRE_COMMIT_LOCAL_BRANCH:-HEAD}"
 exec "$(dirname "$0")/run.sh" review "${args[@]}" "$@"

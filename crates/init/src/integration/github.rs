@@ -20,7 +20,9 @@ pub(super) fn add(old: &str, setting: &Setting) -> Addition {
     }
     let text = addition.text.as_deref().unwrap_or(old);
     if text.contains(&format!("uses: {PLACEHOLDER}")) {
-        let step = format!("replace {PLACEHOLDER} in the workflow with {MEANING}");
+        let action = setting.address.as_ref().and_then(Address::action);
+        let value = action.as_deref().unwrap_or(MEANING);
+        let step = format!("replace {PLACEHOLDER} in the workflow with {value}");
         addition.steps.push(step);
     }
     addition

@@ -31,7 +31,8 @@ const HOOKS: [Hook; 2] = [
         entry: r#"|
           sh -c 'if [ -z "$(git for-each-ref --count=1 refs/remotes)" ]
           then echo "not reviewed: the first push has no base"
-          else fluxlint review --allow-unproven --rev="${PRE_COMMIT_TO_REF:-${PRE_COMMIT_LOCAL_BRANCH:-HEAD}}" "$@"
+          else echo "reviewing only ${PRE_COMMIT_LOCAL_BRANCH:-HEAD}"
+          fluxlint review --allow-unproven --rev="${PRE_COMMIT_TO_REF:-${PRE_COMMIT_LOCAL_BRANCH:-HEAD}}" "$@"
           fi' --"#,
     },
 ];
