@@ -6,6 +6,7 @@ use baseline::{Baseline, Matching, Stale};
 use config::Date;
 use impact::Impact;
 use lint::{Change, EntrypointResult, Finding, Notice, Selection, Severity};
+use model::internal::{Meaning, unfetched};
 use rayon::prelude::*;
 use source::Cancellation;
 use transition::Transition;
@@ -211,12 +212,27 @@ impl Analysis {
     /// Records the errors and warnings as a baseline. Entries of `previous` are kept if their
     /// entrypoint was not analysed.
     pub fn record_baseline(&self, previous: Option<&Baseline>) -> Baseline {
-        let mut baseline = Baseline::record(self.findings(), self.snapshot.source_map());
+        let lasting = self.findings().filter(|finding| !self.is_outage(finding));
+        let mut baseline = Baseline::record(lasting, self.snapshot.source_map());
         baseline.redact(self.snapshot.redactor());
         if let Some(previous) = previous {
             baseline.keep_unchecked(previous, |name| self.has_entrypoint(name));
         }
         baseline
+    }
+
+    /// Whether a finding reports a host that may answer later. A baseline would hide each later
+    /// outage too.
+    fn is_outage(&self, finding: &Finding) -> bool {
+        let Some(rendered) = self.snapshot.entrypoint(&finding.entrypoint) else {
+            return false;
+        };
+        let mut failures = unfetched(rendered).filter(|it| it.meaning() == Meaning::Temporary);
+        lint::internal::is_unfetched(finding)
+            && failures.any(|failure| {
+                let component = rendered.component(failure.component);
+                component.is_some_and(|it| finding.components.contains(&it.key))
+            })
     }
 
     /// Removes the findings that `baseline` records, and returns its entries that matched none.

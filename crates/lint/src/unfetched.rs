@@ -25,7 +25,9 @@ pub fn describe_unfetched(unfetched: &Unfetched) -> Option<EcoString> {
         }
         (FetchCause::NotFound, _) => eco_format!("{summary}, perhaps for lack of a login; {login}"),
         (FetchCause::Denied, None) => {
-            eco_format!("{summary}, but Flux has no credentials either; check the URL, or {login}")
+            eco_format!(
+                "{summary}, but Flux has no credentials either; check the URL, or add `secretRef` and {login}"
+            )
         }
         (FetchCause::Denied, _) => eco_format!("{summary}; {login}"),
         (FetchCause::Untrusted, _) if unfetched.protocol == Protocol::Ssh => {

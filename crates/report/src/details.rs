@@ -51,7 +51,7 @@ fn entrypoint(
         lines.push(format!("  not rendered: {number} × {}", abridge(&reason)));
     }
     lines.extend(validated::without_schema(rendered, true));
-    lines.extend(bootstrap(result, true).map(|text| format!("bootstrap: {text}")));
+    lines.extend(bootstrap(rendered, result, true).map(|text| format!("bootstrap: {text}")));
     for assumed in &rendered.assumptions {
         let at = source_map.location(assumed.span);
         let at = at.map(|at| format!(" [{}:{}]", clean(&at.file), at.line));

@@ -89,7 +89,7 @@ fn entrypoints(out: &mut String, run: &Run<'_>, verbose: bool) {
          <th>rendered</th><th>bootstrap</th></tr></thead>\n<tbody>\n",
     );
     for (rendered, result) in run.repository.worlds.iter().zip(&run.judged) {
-        let timing = bootstrap(result, verbose).unwrap_or_default();
+        let timing = bootstrap(rendered, result, verbose).unwrap_or_default();
         let _ = writeln!(
             out,
             "<tr><td><code>{}</code></td><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>",

@@ -111,7 +111,7 @@ fn entrypoints(out: &mut String, run: &Run<'_>, verbose: bool) {
             let findings = result.findings.iter();
             findings.filter(|f| f.severity == severity).count()
         };
-        let timing = bootstrap(result, verbose).unwrap_or_default();
+        let timing = bootstrap(rendered, result, verbose).unwrap_or_default();
         let _ = writeln!(
             out,
             "| {} | {} | {} | {} | {} |",

@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use anstyle::Style;
 use lint::{Finding, Severity};
+use model::internal::{FetchCause, unfetched};
 use model::{Component, ComponentKind, RenderedEntrypoint, State};
 
 use crate::coverage::Coverage;
@@ -85,8 +86,8 @@ impl Summary<'_> {
         let timed = entrypoints.filter(|(_, result)| result.timing.is_some());
         let components = timed.flat_map(|(rendered, _)| &rendered.components);
         let suspended = components.filter(|component| component.suspended).count();
-        if let [result] = results {
-            return describe(result, suspended, false);
+        if let ([rendered], [result]) = (self.run.repository.worlds.as_slice(), results) {
+            return describe(rendered, result, suspended, false);
         }
         let all = count(results.len(), "entrypoint");
         let blocked = (self.run.repository.worlds.iter().zip(results))
@@ -101,7 +102,7 @@ impl Summary<'_> {
             let scope = scope(results.iter().flat_map(blocking_errors));
             return Some(format!("does not converge in {which}{scope}"));
         }
-        if results.iter().any(has_unfetched) {
+        if self.has_unfetched() {
             return Some(UNFETCHED.into());
         }
         let timings = Vec::from_iter(results.iter().filter_map(|result| result.timing.as_ref()));
@@ -120,6 +121,11 @@ impl Summary<'_> {
                 0
             )
         ))
+    }
+
+    fn has_unfetched(&self) -> bool {
+        let mut entrypoints = self.run.repository.worlds.iter().zip(&self.run.judged);
+        entrypoints.any(|(rendered, result)| has_unfetched(rendered, result))
     }
 
     fn not_checked(&self) -> Option<String> {
@@ -147,7 +153,7 @@ impl Summary<'_> {
         let helps = |resolves_error| match self.last_error {
             Some(_) => resolves_error,
             // The content that could not be fetched may define what seems to be missing.
-            None if self.run.judged.iter().any(has_unfetched) => false,
+            None if self.has_unfetched() => false,
             None => self.assumptions > 0 || !self.tally.is_clean(),
         };
         if let Some(offer) = self.view.init.filter(|offer| helps(offer.resolves_error)) {
@@ -234,12 +240,21 @@ pub(crate) fn shows_times(result: &EntrypointResult, verbose: bool) -> bool {
 }
 
 /// States whether the bootstrap converges, and how long it takes if [`shows_times`] holds.
-pub(crate) fn bootstrap(result: &EntrypointResult, verbose: bool) -> Option<String> {
-    describe(result, 0, verbose)
+pub(crate) fn bootstrap(
+    rendered: &RenderedEntrypoint,
+    result: &EntrypointResult,
+    verbose: bool,
+) -> Option<String> {
+    describe(rendered, result, 0, verbose)
 }
 
 /// Like [`bootstrap`], if the number of suspended components is known.
-fn describe(result: &EntrypointResult, suspended: usize, verbose: bool) -> Option<String> {
+fn describe(
+    rendered: &RenderedEntrypoint,
+    result: &EntrypointResult,
+    suspended: usize,
+    verbose: bool,
+) -> Option<String> {
     let never = result.timing.as_ref().map_or(0, |timing| timing.never);
     if blocking_errors(result).next().is_some() {
         let mut line = String::from("does not converge");
@@ -249,7 +264,7 @@ fn describe(result: &EntrypointResult, suspended: usize, verbose: bool) -> Optio
         return Some(line + scope(blocking_errors(result)));
     }
     let timing = result.timing.as_ref()?;
-    if has_unfetched(result) {
+    if has_unfetched(rendered, result) {
         return Some(UNFETCHED.into());
     }
     let mut line = format!(
@@ -266,8 +281,11 @@ fn describe(result: &EntrypointResult, suspended: usize, verbose: bool) -> Optio
     Some(line)
 }
 
-fn has_unfetched(result: &EntrypointResult) -> bool {
+/// Whether a request has failed. A baseline or a suppression hides its finding, but does not make
+/// the content available.
+fn has_unfetched(rendered: &RenderedEntrypoint, result: &EntrypointResult) -> bool {
     result.findings.iter().any(lint::internal::is_unfetched)
+        || unfetched(rendered).any(|it| it.error.cause != FetchCause::NotRequested)
 }
 
 /// Qualifies a bootstrap that does not converge.

@@ -216,6 +216,21 @@ impl Fetcher {
         self.credentials.register_access(address, access);
     }
 
+    /// Gives up on the items that an overloaded host has failed to send to `earlier`. Another
+    /// attempt would take as long, and its result would make an unchanged source look changed.
+    pub(crate) fn inherit_outages(&mut self, earlier: &Fetcher) {
+        let mut slots = lock(&self.slots);
+        for (key, slot) in lock(&earlier.slots).iter() {
+            // A connection depends on the proxy and the certificates of its revision.
+            if let Some(Err(error)) = slot.get()
+                && error.is_temporary()
+                && !matches!(error, Error::Unreachable { .. })
+            {
+                slots.insert(key.clone(), slot.clone());
+            }
+        }
+    }
+
     /// Returns the statistics so far.
     pub fn statistics(&self) -> Statistics {
         let load = |count: &AtomicU64| count.load(Ordering::Relaxed);

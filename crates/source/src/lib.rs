@@ -61,10 +61,11 @@ pub mod internal {
     /// The `User-Agent` of every request. It has the program's version, not this crate's.
     pub const USER_AGENT: &str = "fluxlint/0.2.0";
 
-    /// Makes a new fetcher share the time budgets and local logins of an earlier one in its run.
+    /// Makes a new fetcher share the time budgets, outages and logins of an earlier one in its run.
     pub fn continue_after(fetcher: &mut crate::Fetcher, earlier: &crate::Fetcher) {
         fetcher.client = earlier.client.successor().into();
         fetcher.credentials.share_helpers(&earlier.credentials);
+        fetcher.inherit_outages(earlier);
     }
 
     /// Records that Flux authenticates to a source, even if its credentials are unreadable.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ecow::{EcoString, eco_format};
 use flux::internal::Address;
 use lint::{EntrypointResult, Severity};
+use model::internal::Meaning;
 use model::{Component, ComponentId, ComponentKey, Object, RenderedEntrypoint, State};
 use transition::{Compared, Side};
 
@@ -136,7 +137,7 @@ pub(super) fn unrendered(
             State::Failed(_) if packages.file.is_some() && id.index() == 0 => {
                 compile_failure(packages)
             }
-            State::Failed(_) => BUILD_FAILS.into(),
+            State::Failed(_) => absence(head, id).unwrap_or(BUILD_FAILS.into()),
             State::Partial(_, reason) | State::Opaque(reason) => {
                 host_failure(head, id).unwrap_or_else(|| reason.clone())
             }
@@ -163,6 +164,16 @@ pub(super) fn unrendered(
 fn host_failure(rendered: &RenderedEntrypoint, id: ComponentId) -> Option<EcoString> {
     let mut own = model::internal::unfetched(rendered).filter(|it| it.component == id);
     own.find_map(lint::internal::describe_unfetched)
+}
+
+/// Describes the content that a component needs, and that Flux cannot fetch either.
+fn absence(rendered: &RenderedEntrypoint, id: ComponentId) -> Option<EcoString> {
+    let mut all = model::internal::unfetched(rendered);
+    let found = all.find(|it| it.component == id && it.meaning() == Meaning::FluxFails)?;
+    Some(eco_format!(
+        "Flux cannot fetch it either: {}",
+        found.error.reason
+    ))
 }
 
 /// Returns the address of a component's source, if the same directory is read for any address:

@@ -405,3 +405,42 @@ fn removing_a_release_whose_repository_is_gone_is_not_proven() {
     let answer = run(&repo, &TempRepo::new(), &["review", "--base", "HEAD~1"]);
     assert!(answer.starts_with("not proven"), "{answer}");
 }
+
+#[test]
+fn a_baseline_does_not_make_missing_content_converge() {
+    for (code, is_recorded) in [(404, true), (403, true), (429, false)] {
+        let server = serve(move |_| status(code, "").with("retry-after", "3600"));
+        let repo = cluster(&oci_release("app", &server.oci("/app"), ""));
+        check(&repo, &["--baseline", "known.json", "--write-baseline"]);
+        let report = check(&repo, &["--baseline", "known.json"]);
+        assert!(report.contains("bootstrap: not proven"), "{report}");
+        assert_eq!(report.contains("FL-X001"), !is_recorded, "{report}");
+    }
+}
+
+#[test]
+fn an_outage_changes_no_release_whose_errors_vary() {
+    let code = AtomicU16::new(500);
+    let server = serve(move |_| {
+        let code = code.fetch_xor(2, Ordering::Relaxed);
+        status(code, "").with("retry-after", "3600")
+    });
+    let url = format!("url: '{}'", server.http("/charts"));
+    let objects = release("HelmRepository", "app", "app", &url);
+    let repo = change(&objects, &format!("# A comment.\n{objects}"));
+    let report = review(&repo, &TempRepo::new(), &[]);
+    assert_eq!(report["verdict"], "safe", "{report}");
+}
+
+#[test]
+fn a_review_names_the_absence_that_the_base_has_too() {
+    let server = serve(respond);
+    let url = format!("url: '{}'", server.http("/moved"));
+    let objects = release("HelmRepository", "app", "app", &url);
+    let repo = change(
+        &objects,
+        &objects.replace("chart: {spec", "timeout: 9m, chart: {spec"),
+    );
+    let report = run(&repo, &TempRepo::new(), &["review", "--base", "HEAD~1"]);
+    assert!(report.contains("Flux cannot fetch it either"), "{report}");
+}
