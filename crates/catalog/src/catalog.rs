@@ -107,6 +107,11 @@ impl Catalog {
         &BUILT_IN
     }
 
+    /// Whether it has only the built-in entries.
+    pub fn is_built_in(&self) -> bool {
+        matches!(&self.layers[..], [layer] if Arc::ptr_eq(layer, &BUILT_IN.layers[0]))
+    }
+
     /// Adds files, given by name and text, to the built-in entries and to `sources`.
     ///
     /// # Errors

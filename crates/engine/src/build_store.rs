@@ -28,7 +28,24 @@ impl DiskStore {
         })
     }
 
-    fn qualify(&self, key: &[u8; 32]) -> Vec<u8> {
+    /// Returns the record of an entrypoint's valid objects; empty if there is none.
+    pub fn read_proofs(&self, entrypoint: &str) -> Vec<u8> {
+        let stored = self.directory.read(&self.proofs_key(entrypoint));
+        stored.unwrap_or_default()
+    }
+
+    pub fn write_proofs(&self, entrypoint: &str, proofs: &[u8]) {
+        // A read-only or full disk must not affect the run.
+        if let Ok(1) = self.directory.reserve([proofs.len()].into_iter()) {
+            let _ = self.directory.write(&self.proofs_key(entrypoint), proofs);
+        }
+    }
+
+    fn proofs_key(&self, entrypoint: &str) -> Vec<u8> {
+        self.qualify(format!("valid objects of {entrypoint}").as_bytes())
+    }
+
+    fn qualify(&self, key: &[u8]) -> Vec<u8> {
         [self.program.as_slice(), key].concat()
     }
 }

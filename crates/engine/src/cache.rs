@@ -5,11 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use flux::BuildCache;
-use model::internal::Lease;
+use model::internal::{Lease, Summaries};
 use validation::ValidationCache;
 
 use crate::build_store::DiskStore;
 use crate::kyverno;
+use crate::mirror_files::MirrorFiles;
 
 /// The further renders that an entry survives for each render that uses it.
 const EXTENSION: u8 = 3;
@@ -17,7 +18,7 @@ const EXTENSION: u8 = 3;
 /// A handle to builds, charts and validation results. Clones share their contents.
 ///
 /// It can serve any projects and revisions, and grows until [`RenderCache::evict_unused`].
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub struct RenderCache {
     builds: Arc<BuildCache>,
     pub(crate) results: Arc<Results>,
@@ -28,20 +29,46 @@ pub struct RenderCache {
 pub(crate) struct Results {
     pub validation: ValidationCache,
     pub kyverno: kyverno::Reports,
+    pub summaries: Arc<Summaries>,
+    pub mirror_files: Arc<MirrorFiles>,
+    store: Option<Arc<DiskStore>>,
     /// Whether a render has finished since the cache last aged.
     has_rendered: AtomicBool,
     has_aged: AtomicBool,
+}
+
+impl Results {
+    /// Returns the store on disk, unless the results in memory have taken over.
+    pub fn store_of_first_run(&self) -> Option<&DiskStore> {
+        let has_aged = self.has_aged.load(Ordering::Relaxed);
+        self.store.as_deref().filter(|_| !has_aged)
+    }
+}
+
+impl Default for RenderCache {
+    fn default() -> Self {
+        Self::with_store(None)
+    }
 }
 
 impl RenderCache {
     /// Creates a cache that shares builds with other runs of this program through `directory`,
     /// where they occupy at most `max_bytes`. Renders succeed even if it is not writable.
     pub fn persistent(directory: &Path, max_bytes: u64) -> Self {
-        let store = DiskStore::open(directory, max_bytes);
-        let builds = store.map(|store| BuildCache::with_store(Arc::new(store)));
+        Self::with_store(DiskStore::open(directory, max_bytes).map(Arc::new))
+    }
+
+    fn with_store(store: Option<Arc<DiskStore>>) -> Self {
+        let builds = store.clone().map(|store| BuildCache::with_store(store));
+        let builds = builds.unwrap_or_default();
+        let results = Results {
+            summaries: flux::internal::summaries(&builds).clone(),
+            store,
+            ..Results::default()
+        };
         RenderCache {
-            builds: Arc::new(builds.unwrap_or_default()),
-            results: Arc::default(),
+            builds: Arc::new(builds),
+            results: Arc::new(results),
         }
     }
 
@@ -68,6 +95,7 @@ impl RenderCache {
         crate::pool::install(|| {
             validation::internal::evict(&self.results.validation, extension);
             self.results.kyverno.evict(extension);
+            self.results.mirror_files.evict(extension);
             flux::internal::evict(&self.builds, extension);
         });
     }

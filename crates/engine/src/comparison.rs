@@ -48,8 +48,6 @@ impl Project {
     ) -> Result<Comparison, Error> {
         let mut options = options.clone();
         options.cache.get_or_insert_default();
-        // A digest depends on all inputs of its release, so it does not show whether a value changed.
-        options.allow_secret_digests = false;
         options.is_comparison = true;
         let head = Revision::render(self.clone(), options.clone())?;
         if let Some(shard) = head.snapshot.shard() {
@@ -121,9 +119,11 @@ impl Comparison {
 
     fn of_revisions(revisions: &mut [Revision<'_>; 2]) -> Result<Self, Error> {
         let mut repairs = Vec::new();
+        review::restore_secret_values(revisions)?;
         if revisions[1].options.is_review {
             repairs = review::restore_failed(revisions)?;
             review::carry_unavailable(revisions)?;
+            review::restore_secret_values(revisions)?;
         }
         let [base, head] = revisions;
         let trees = [base.project.tree(), head.project.tree()];

@@ -102,17 +102,20 @@ impl Snapshot {
                 let options = Options {
                     durations: Some(&inputs.durations),
                 };
-                let rendered = (
-                    entrypoint,
-                    inputs.snapshot.configs().of(&entrypoint.entrypoint),
-                    inputs.snapshot.catalog(),
-                );
                 let history = match &base {
                     Some(base) => History::Applied(base),
                     None if index < bases.len() => History::NewCluster,
                     None => History::Unknown,
                 };
-                link::internal::link(rendered, options, validation, history)
+                let inputs = link::internal::Inputs {
+                    entrypoint,
+                    config: inputs.snapshot.configs().of(&entrypoint.entrypoint),
+                    options,
+                    catalog: inputs.snapshot.catalog(),
+                    summaries: &inputs.snapshot.cache().summaries,
+                    history,
+                };
+                link::internal::link(&inputs, Box::new(validation))
             })))
         };
         pool::install(|| validations.into_par_iter().enumerate().map(link).collect())

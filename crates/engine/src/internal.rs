@@ -50,6 +50,11 @@ pub fn retained(host: &Host) -> usize {
     host.retained()
 }
 
+/// Returns how many objects were read to derive the summaries in a cache.
+pub fn objects_read(cache: &crate::RenderCache) -> usize {
+    cache.results.summaries.objects_read()
+}
+
 /// Whether the `kyverno` program of a snapshot is allowed and installed.
 pub fn can_run_kyverno(snapshot: &crate::Snapshot) -> bool {
     snapshot

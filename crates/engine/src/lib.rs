@@ -51,6 +51,7 @@ pub mod internal;
 mod kyverno;
 mod line_endings;
 mod manifests;
+mod mirror_files;
 mod network;
 mod notices;
 mod observations;

@@ -1,5 +1,6 @@
 //! Renders a project into a snapshot.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ecow::EcoString;
@@ -37,7 +38,8 @@ pub struct RenderOptions<'a> {
     /// Shares builds with other calls. Without it, they are only reused within one call.
     pub cache: Option<RenderCache>,
     /// Lets a persistent cache return digests in place of Secret values that no component or
-    /// assertion reads. Set it if the snapshot is analysed, but not printed or applied.
+    /// assertion reads, and that a comparison finds unchanged. Set it if the snapshot is analysed,
+    /// but not printed or applied.
     pub allow_secret_digests: bool,
     /// Receives rendering progress.
     pub progress: Option<RenderObserver<'a>>,
@@ -49,6 +51,8 @@ pub struct RenderOptions<'a> {
     pub is_review: bool,
     /// The objects of components that cannot be built.
     pub(crate) stand_ins: flux::internal::StandIns,
+    /// The releases whose Secrets differ from those of the other revision, and so need their values.
+    pub(crate) compared_secrets: BTreeSet<model::ComponentKey>,
     /// The earlier revisions that some of `stand_ins` come from.
     pub(crate) earlier: Vec<Snapshot>,
     /// The fetcher of an earlier render, which knows the hosts that have failed.
@@ -130,6 +134,7 @@ impl Project {
             is_cancelled: &|| options.cancellation.is_stopped(),
             builds_inactive: options.builds_inactive,
             stand_ins: Some(&options.stand_ins).filter(|it| !it.is_empty()),
+            compared_secrets: &options.compared_secrets,
             is_comparison: options.is_comparison,
             is_shard: plan.as_ref().and_then(Plan::entrypoints).is_some(),
             entrypoints: &own_settings,
@@ -284,7 +289,8 @@ impl Project {
         fetcher: Option<Arc<source::Fetcher>>,
     ) -> Result<Vec<Arc<dyn Mirror>>, Error> {
         let mut mirrors = options.mirrors.clone();
-        mirrors.extend(settings::mirrors(self)?);
+        let cache = options.cache.clone().unwrap_or_default();
+        mirrors.extend(settings::mirrors(self, &cache)?);
         if options.network.is_some() {
             let remote = Network::new(fetcher);
             mirrors.push(Arc::new(Rewriting::new(

@@ -1,16 +1,16 @@
 //! Resolves the entrypoints, overrides and mirrors of a project for the renderer.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use ecow::EcoString;
-use flux::{AddressMirror, IndexMirror, Mirror, SourceOverride};
+use flux::{AddressMirror, Mirror, SourceOverride};
 use model::SourceKey;
 use vfs::{Disk, Kind, Subtree, Tree};
 use yaml::Span;
 
 use crate::network::is_url;
-use crate::{Error, Project};
+use crate::{Error, Project, RenderCache};
 
 /// The part of a repository to render.
 #[derive(Default)]
@@ -127,16 +127,23 @@ pub(crate) fn overrides(project: &Project) -> Result<Vec<SourceOverride>, Error>
 }
 
 /// Opens the directories of `sources.mirrors`.
-pub(crate) fn mirrors(project: &Project) -> Result<Vec<Arc<dyn Mirror>>, Error> {
+pub(crate) fn mirrors(
+    project: &Project,
+    cache: &RenderCache,
+) -> Result<Vec<Arc<dyn Mirror>>, Error> {
     let entries = project.config().sources.mirrors.iter();
     entries
         .filter(|entry| entry.url.is_none() || !is_url(&entry.path))
         .map(|entry| -> Result<Arc<dyn Mirror>, Error> {
-            let tree = configured_tree(project, &entry.path, entry.span)?;
+            let mut tree = configured_tree(project, &entry.path, entry.span)?;
+            if let Some(directory) = on_disk(project, &entry.path) {
+                tree = cache.results.mirror_files.wrap(tree, directory);
+            }
             if let Some(url) = &entry.url {
                 return Ok(Arc::new(AddressMirror::new(url, tree)));
             }
-            let mirror = IndexMirror::open(tree).map_err(|error| {
+            let summaries = cache.results.summaries.clone();
+            let mirror = flux::internal::open_index(tree, summaries).map_err(|error| {
                 let error = Error::new(format!("no mirror in `{}`", entry.path)).because(error);
                 project.configured_at(error, entry.span).help(
                     "a mirror without `url` needs the index.json that `fluxlint vendor` writes",
@@ -147,8 +154,8 @@ pub(crate) fn mirrors(project: &Project) -> Result<Vec<Arc<dyn Mirror>>, Error> 
         .collect()
 }
 
-/// Opens a directory that the configuration names, relative to the project's root.
-pub(crate) fn configured_tree(project: &Project, path: &str, span: Span) -> Result<Tree, Error> {
+/// Resolves a directory that the configuration names, unless it is read from the project's tree.
+fn on_disk(project: &Project, path: &str) -> Option<PathBuf> {
     // A vendored directory on disk has the sources of the head.
     let is_committed = project.is_base
         && vfs::normalize(path).is_ok_and(|normal| {
@@ -158,8 +165,13 @@ pub(crate) fn configured_tree(project: &Project, path: &str, span: Span) -> Resu
                     .list(&normal)
                     .is_ok_and(|entries| !entries.is_empty())
         });
-    let tree = match project.root().filter(|_| !is_committed) {
-        Some(root) => Disk::new(&root.join(path))
+    Some(project.root().filter(|_| !is_committed)?.join(path))
+}
+
+/// Opens a directory that the configuration names, relative to the project's root.
+pub(crate) fn configured_tree(project: &Project, path: &str, span: Span) -> Result<Tree, Error> {
+    let tree = match on_disk(project, path) {
+        Some(directory) => Disk::new(&directory)
             .map(Tree::new)
             .map_err(|error| error.to_string()),
         None => Subtree::new(project.tree().clone(), path)

@@ -2,6 +2,7 @@
 
 use model::RenderedEntrypoint;
 use validation::Validation;
+use validation::internal::{Proofs, Reuse};
 
 use crate::Snapshot;
 use crate::analysis::Control;
@@ -13,13 +14,23 @@ pub(crate) fn run(
 ) -> Validation {
     let (configs, cache) = (snapshot.configs(), snapshot.cache());
     let config = configs.of(&entrypoint.entrypoint);
+    let (store, name) = (cache.store_of_first_run(), &entrypoint.entrypoint);
+    let proofs = store.map(|store| Proofs::new(store.read_proofs(name)));
+    let reuse = Reuse {
+        cache: &cache.validation,
+        summaries: &cache.summaries,
+        proofs: proofs.as_ref(),
+    };
     let mut validation = validation::internal::run_cancellable(
         entrypoint,
         config,
         &|invocation| cache.kyverno.get(&configs.kyverno, invocation, control),
-        &cache.validation,
+        reuse,
         &|| control.cancellation.is_stopped(),
     );
+    if let (Some(store), Some(updated)) = (store, proofs.and_then(Proofs::updated)) {
+        store.write_proofs(name, &updated);
+    }
     lint::unblock_suppressed(
         &mut validation,
         entrypoint,

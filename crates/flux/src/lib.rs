@@ -72,13 +72,14 @@ pub use walk::{render, render_cached, render_with_args};
 /// Items that only the other crates of fluxlint use.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::cache::{Unstored, evict, retained};
+    pub use crate::cache::{Unstored, evict, retained, summaries};
     pub use crate::chart::{ChartFile, ChartPart, Manual};
     pub use crate::compose::effects::{
         Charts, Derived, Layer, Probe, Setting, TemplateLine, field_at,
     };
     pub use crate::entrypoint::owners::{Scanned, owners};
     pub use crate::files::{Address, ComponentFiles, FileLog, Listings, Publication, publications};
+    pub use crate::mirror::open_index;
     pub use crate::walk::{Extras, StandIns, render_with_charts, with_new_addresses};
     pub use model::internal::{FetchCause, FetchError};
 

@@ -1,12 +1,14 @@
 //! Caches of artifacts and charts, shared by all entrypoints.
 
 use std::cell::LazyCell;
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use config::contract::Contract;
 use ecow::{EcoString, eco_format};
 use kustomize::Documents;
-use model::{AttachedContract, Exclusion, SourceKey};
+use model::internal::Summaries;
+use model::{AttachedContract, ComponentKey, Exclusion, SourceKey};
 use rustc_hash::FxHashMap;
 use vfs::internal::Submodule;
 use vfs::{Backend, DirEntry, Error, Filtered, Kind, Recorder, Subtree, Tree};
@@ -112,6 +114,9 @@ pub(crate) struct Workspace<'a> {
     pub is_comparison: bool,
     /// Whether the result is no longer needed.
     pub is_cancelled: &'a (dyn Fn() -> bool + Sync),
+    /// The releases that need the values of their Secrets, because these are compared.
+    pub compared_secrets: Option<&'a BTreeSet<ComponentKey>>,
+    pub summaries: Arc<Summaries>,
     /// Set if builds are reused.
     pub cached: Option<CachedBuilder<'a>>,
     chart_cache: Arc<ChartCache>,
@@ -140,6 +145,8 @@ impl<'a> Workspace<'a> {
             is_shard: false,
             is_comparison: false,
             is_cancelled: &|| false,
+            compared_secrets: None,
+            summaries: Arc::default(),
             cached: None,
             chart_cache: Arc::default(),
             repository,
@@ -172,6 +179,7 @@ impl<'a> Workspace<'a> {
         );
         self.source_map = builder.source_map.clone();
         self.chart_cache = cache.charts.clone();
+        self.summaries = cache.summaries.clone();
         // A render hook must see every build.
         self.cached = self.settings.engine.is_none().then_some(builder);
     }
@@ -210,9 +218,19 @@ impl<'a> Workspace<'a> {
             charts,
             chart_cache,
             overrides,
+            summaries,
             ..
         } = self;
-        rayon::spawn(move || drop((artifacts, checkouts, charts, chart_cache, overrides)));
+        rayon::spawn(move || {
+            drop((
+                artifacts,
+                checkouts,
+                charts,
+                chart_cache,
+                overrides,
+                summaries,
+            ))
+        });
     }
 
     /// Returns the repository as an artifact without `spec.ignore`.
@@ -433,7 +451,7 @@ impl<'a> Workspace<'a> {
                 files.0 = self.open(recorder.tree());
                 (artifact, recorder)
             });
-            let chart = chart::locate(self.settings, &self.chart_cache, &request);
+            let chart = chart::locate(self.settings, &self.chart_cache, &self.summaries, &request);
             let reads = recording.map(|(artifact, recorder)| Reads {
                 artifact,
                 accesses: Arc::new(recorder.trace()),

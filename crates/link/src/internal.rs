@@ -1,11 +1,12 @@
 //! Items for the other crates of fluxlint. They can change in any release.
 
-pub use catalog::internal::Catalog;
-use config::Config;
-use ecow::EcoString;
-use model::RenderedEntrypoint;
-use validation::Validation;
+use std::sync::Arc;
 
+pub use catalog::internal::Catalog;
+use ecow::EcoString;
+use model::internal::Summary;
+
+pub use crate::build::assemble::{Inputs, Validate};
 pub use crate::build::base::{Base, History};
 pub use crate::build::events::graph_with_likely_edges;
 pub use crate::build::preexisting::is_declarable;
@@ -20,18 +21,17 @@ pub use crate::types::runtime::{Escalation, MissingKey, Stall, Unhealthy};
 pub use crate::types::stored::stored_assumption;
 pub use crate::types::timing::QueueRemedy;
 use crate::{
-    ApiRequest, BrokenReference, ClusterResourceRef, Export, Import, Linked, Options,
-    ProviderEvidence,
+    ApiRequest, BrokenReference, ClusterResourceRef, Export, Import, Linked, ProviderEvidence,
 };
 
-/// Like [`Linked::validated`], for a cluster with a history.
-pub fn link<'a>(
-    inputs: (&'a RenderedEntrypoint, &'a Config, &Catalog),
-    options: Options<'a>,
-    validate: impl FnOnce() -> Validation + Send,
-    history: History<'_, '_>,
-) -> Linked<'a> {
-    Linked::after(inputs, options, validate, history)
+/// Like [`Linked::validated`], with all inputs. `validate` runs beside the first steps.
+pub fn link<'a>(inputs: &Inputs<'a, '_>, validate: Validate<'_>) -> Linked<'a> {
+    Linked::from_inputs(inputs, validate)
+}
+
+/// Returns the summary of each component's build.
+pub fn summaries<'a>(linked: &'a Linked<'_>) -> &'a [Arc<Summary>] {
+    &linked.summaries
 }
 
 /// Like [`Linked::network`], for evaluating policies. It misses the workloads with unknown clients.

@@ -27,6 +27,7 @@ mod placeholder;
 mod problem;
 mod resource_set;
 mod spec;
+mod summary;
 mod unfetched;
 mod values;
 mod variables;
@@ -81,6 +82,7 @@ pub mod internal {
     pub use crate::lease::Lease;
     pub use crate::object::without_hash;
     pub use crate::placeholder::{has_placeholder, is_template_url, may_be_template};
+    pub use crate::summary::{ByAddress, Summaries, Summary};
     pub use crate::unfetched::{
         Difference, FetchCause, FetchError, Lacking, Meaning, Protocol, Unfetched, unfetched,
     };

@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use model::{Component, Object, ObjectId, RenderedEntrypoint};
+use model::internal::{ByAddress, Summary};
+use model::{Component, ComponentId, ComponentKey, Object, ObjectId, RenderedEntrypoint};
 use schema::Apply;
 use yaml::{Entry, Node};
 
@@ -32,40 +33,74 @@ pub struct Applied<'a> {
     pub apply: Apply,
 }
 
-impl<'a> Applied<'a> {
-    /// Returns `None` if the object is skipped, or is still encrypted (FL-G012).
-    pub(crate) fn new(
-        id: ObjectId,
-        component: &'a Component,
-        object: &'a Object,
-        apply: Apply,
-    ) -> Option<Self> {
-        if object.is_skipped() || object.node.path(&["sops", "mac"]).is_some() {
-            return None;
-        }
-        let mut node = Node::clone(&object.node);
-        if apply == Apply::Normalized {
-            add_owner_labels(&mut node, component);
-        } else if object
-            .template
-            .as_ref()
-            .is_some_and(|file| !file.definitions)
-            && object.hook().is_none()
-            && let Some(labels) = node
-                .get_mut("metadata")
-                .and_then(|node| node.get_mut("labels"))
-        {
-            labels.insert("app.kubernetes.io/managed-by", Node::string("Helm"));
-        }
+/// The objects of a build as one component sends them, and what that depends on.
+struct Requests {
+    apply: Apply,
+    /// The source of the labels that name the owner.
+    owner: Option<(ComponentKey, Option<ByAddress<Node>>)>,
+    nodes: Vec<Option<Node>>,
+}
+
+/// Returns the objects that a component sends to the API server.
+pub(crate) fn applied_by<'a>(
+    entrypoint: &RenderedEntrypoint,
+    id: ComponentId,
+    component: &'a Component,
+    summary: &Summary,
+) -> Vec<Applied<'a>> {
+    let apply = method(entrypoint, component);
+    let manifest = component
+        .object
+        .as_ref()
+        .map(|it| ByAddress(it.node.clone()));
+    let owner = (apply == Apply::Normalized).then(|| (component.key.clone(), manifest));
+    let requests = summary.part_if(
+        |known: &Requests| known.apply == apply && known.owner == owner,
+        |objects| Requests {
+            apply,
+            owner: owner.clone(),
+            nodes: objects
+                .iter()
+                .map(|it| request(component, it, apply))
+                .collect(),
+        },
+    );
+    let objects = component.objects().iter().zip(&requests.nodes).enumerate();
+    let applied = objects.filter_map(|(index, (object, node))| {
         Some(Applied {
-            id,
+            id: id.object(index),
             component,
             object,
-            node,
+            node: node.clone()?,
             apply,
         })
-    }
+    });
+    applied.collect()
+}
 
+/// Returns an object as it is sent, or `None` if it is skipped or still encrypted (FL-G012).
+fn request(component: &Component, object: &Object, apply: Apply) -> Option<Node> {
+    if object.is_skipped() || object.node.path(&["sops", "mac"]).is_some() {
+        return None;
+    }
+    let mut node = Node::clone(&object.node);
+    if apply == Apply::Normalized {
+        add_owner_labels(&mut node, component);
+    } else if object
+        .template
+        .as_ref()
+        .is_some_and(|file| !file.definitions)
+        && object.hook().is_none()
+        && let Some(labels) = node
+            .get_mut("metadata")
+            .and_then(|node| node.get_mut("labels"))
+    {
+        labels.insert("app.kubernetes.io/managed-by", Node::string("Helm"));
+    }
+    Some(node)
+}
+
+impl Applied<'_> {
     pub(crate) fn api_version(&self) -> &str {
         self.node.str_at(&["apiVersion"]).unwrap_or_default()
     }

@@ -1,12 +1,11 @@
-//! Records the objects that have passed their schemas and the API server's rules.
+//! Records the objects that have passed a check which depends only on them and their schemas.
 
-use std::hash::{Hash, Hasher};
 use std::ops::RangeInclusive;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use kubeapi::Release;
 use model::ComponentKey;
-use model::internal::Lease;
+use model::internal::{ByAddress, Lease};
 use rustc_hash::FxHashMap;
 use schema::Apply;
 use yaml::Node;
@@ -24,18 +23,47 @@ impl ValidationCache {
         evict(self, 0);
     }
 
-    pub(crate) fn is_valid(&self, cluster: &Cluster<'_>, applied: &Applied<'_>) -> bool {
-        let key = Key::new(cluster, applied);
-        self.lock().get_mut(&key).map(Lease::renew).is_some()
-    }
-
-    pub(crate) fn record_valid(&self, cluster: &Cluster<'_>, applied: &Applied<'_>) {
-        let key = Key::new(cluster, applied);
-        self.lock().insert(key, Lease::default());
-    }
-
     fn lock(&self) -> MutexGuard<'_, FxHashMap<Key, Lease>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A check whose success is recorded.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Check {
+    /// The schemas and the API server's rules.
+    Validity,
+    /// The survey of undeclared fields.
+    Spelling,
+}
+
+impl Cluster<'_> {
+    /// Returns the problems that `run` finds, unless the object is known to have none.
+    pub(crate) fn unless_passed<T>(
+        &self,
+        check: Check,
+        applied: &Applied<'_>,
+        run: impl FnOnce() -> Option<T>,
+    ) -> Option<T> {
+        let Some(cache) = self.cache else {
+            return run();
+        };
+        let key = Key::new(check, self, applied);
+        let proof = self
+            .proofs
+            .and_then(|proofs| Some((proofs, self.proof(check, applied)?)));
+        let is_in_memory = cache.lock().get_mut(&key).map(Lease::renew).is_some();
+        if !is_in_memory {
+            let is_stored = proof.is_some_and(|(proofs, proof)| proofs.is_stored(proof));
+            if !is_stored && let Some(problems) = run() {
+                return Some(problems);
+            }
+            cache.lock().insert(key, Lease::default());
+        }
+        if let Some((proofs, proof)) = proof {
+            proofs.add(proof);
+        }
+        None
     }
 }
 
@@ -49,11 +77,12 @@ pub fn retained(cache: &ValidationCache) -> usize {
     cache.lock().len()
 }
 
-/// Everything that determines the request and its schemas.
+/// Everything that determines the request and its schemas. [`Cluster::proof`] has the same.
 #[derive(PartialEq, Eq, Hash)]
 struct Key {
-    object: SharedNode,
-    crds: Vec<SharedNode>,
+    check: Check,
+    object: ByAddress<Node>,
+    crds: Vec<ByAddress<Node>>,
     owner: ComponentKey,
     apply: Apply,
     kubernetes: Release,
@@ -62,14 +91,15 @@ struct Key {
 }
 
 impl Key {
-    fn new(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Self {
+    fn new(check: Check, cluster: &Cluster<'_>, applied: &Applied<'_>) -> Self {
         let identity = &applied.object.identity;
         let crds = cluster.definitions.of(&identity.group, &identity.kind);
         Key {
-            object: SharedNode(applied.object.node.clone()),
+            check,
+            object: ByAddress(applied.object.node.clone()),
             crds: crds
                 .iter()
-                .map(|crd| SharedNode(crd.object.node.clone()))
+                .map(|crd| ByAddress(crd.object.node.clone()))
                 .collect(),
             owner: applied.component.key.clone(),
             apply: applied.apply,
@@ -77,22 +107,5 @@ impl Key {
             flux: cluster.entrypoint.versions.possible_flux(),
             standalone: cluster.entrypoint.standalone,
         }
-    }
-}
-
-/// A node that is compared by address, because reused builds share their nodes.
-struct SharedNode(Arc<Node>);
-
-impl PartialEq for SharedNode {
-    fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0)
-    }
-}
-
-impl Eq for SharedNode {}
-
-impl Hash for SharedNode {
-    fn hash<H: Hasher>(&self, state: &mut H) {
-        Arc::as_ptr(&self.0).hash(state);
     }
 }

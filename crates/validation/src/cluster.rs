@@ -1,10 +1,12 @@
 //! The objects that an entrypoint applies to one cluster.
 
 use std::collections::BTreeSet;
+use std::sync::{Arc, OnceLock};
 
 use admission::{Namespace, Request};
 use config::Config;
 use kubeapi::{Release, Scope};
+use model::internal::{Summaries, Summary};
 use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
@@ -12,6 +14,7 @@ use schema::{FluxRelease, Schema};
 use yaml::{Node, Text};
 
 use crate::definitions::Definitions;
+use crate::proofs::Proofs;
 use crate::{Applied, ValidationCache, applier};
 
 /// A target cluster with its objects and schemas.
@@ -30,17 +33,32 @@ pub struct Cluster<'a> {
     pub objects: Vec<Applied<'a>>,
     pub(crate) definitions: Definitions<'a>,
     pub(crate) cache: Option<&'a ValidationCache>,
+    pub(crate) proofs: Option<&'a Proofs>,
+    /// The digest of the inputs that all proofs share.
+    pub(crate) proof_context: OnceLock<[u8; 32]>,
+    /// The summary of each component of the entrypoint.
+    pub(crate) summaries: Arc<[Arc<Summary>]>,
     /// The patches that the Flux Operator applies to Flux's manifests.
-    pub(crate) instance_patches: std::sync::OnceLock<Vec<Node>>,
+    pub(crate) instance_patches: OnceLock<Vec<Node>>,
     schemas: FxHashMap<[Text; 3], Vec<Schema>>,
     mutators: Vec<&'a Object>,
 }
 
 /// Returns the clusters that an entrypoint deploys to.
 pub fn clusters<'a>(entrypoint: &'a RenderedEntrypoint, config: &'a Config) -> Vec<Cluster<'a>> {
+    summarised(entrypoint, config, &Summaries::default())
+}
+
+/// Like [`clusters`], and reads only the builds that `summaries` has not seen.
+pub(crate) fn summarised<'a>(
+    entrypoint: &'a RenderedEntrypoint,
+    config: &'a Config,
+    summaries: &Summaries,
+) -> Vec<Cluster<'a>> {
+    let summaries: Arc<[_]> = summaries.of_entrypoint(entrypoint).into();
     names(entrypoint)
         .into_iter()
-        .map(|name| Cluster::new(entrypoint, config, name))
+        .map(|name| Cluster::new(entrypoint, config, name, summaries.clone()))
         .collect()
 }
 
@@ -58,7 +76,12 @@ fn type_key(applied: &Applied<'_>) -> [Text; 3] {
 }
 
 impl<'a> Cluster<'a> {
-    fn new(entrypoint: &'a RenderedEntrypoint, config: &'a Config, name: &'a str) -> Self {
+    fn new(
+        entrypoint: &'a RenderedEntrypoint,
+        config: &'a Config,
+        name: &'a str,
+        summaries: Arc<[Arc<Summary>]>,
+    ) -> Self {
         let components: Vec<_> = entrypoint
             .iter()
             .filter(|(_, component)| component.cluster == name)
@@ -66,11 +89,7 @@ impl<'a> Cluster<'a> {
         let objects: Vec<Applied<'a>> = components
             .into_par_iter()
             .flat_map_iter(|(id, component)| {
-                let apply = applier::method(entrypoint, component);
-                let objects = component.objects().iter().enumerate();
-                objects.filter_map(move |(index, object)| {
-                    Applied::new(id.object(index), component, object, apply)
-                })
+                applier::applied_by(entrypoint, id, component, &summaries[id.index()])
             })
             .collect();
         let definitions = Definitions::new(entrypoint, name);
@@ -97,6 +116,9 @@ impl<'a> Cluster<'a> {
             objects,
             definitions,
             cache: None,
+            proofs: None,
+            proof_context: OnceLock::new(),
+            summaries,
             schemas,
             mutators,
         }

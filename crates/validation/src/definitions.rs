@@ -1,13 +1,14 @@
 //! The CRDs that are rendered for a cluster, and the choice of an object's schema.
 
 use kubeapi::Crd;
-use model::{Component, Object, RenderedEntrypoint, Versions};
+use model::{Object, ObjectId, RenderedEntrypoint, Versions};
 use rustc_hash::FxHashMap;
 use schema::{FluxRelease, Schema};
 
 /// A rendered CRD.
 pub(crate) struct Definition<'a> {
     pub crd: Crd,
+    pub id: ObjectId,
     pub object: &'a Object,
 }
 
@@ -20,11 +21,12 @@ pub(crate) struct Definitions<'a> {
 impl<'a> Definitions<'a> {
     pub fn new(entrypoint: &'a RenderedEntrypoint, cluster: &str) -> Self {
         let mut by_kind: FxHashMap<_, Vec<_>> = FxHashMap::default();
-        let components = entrypoint
-            .components
-            .iter()
-            .filter(|component| component.cluster == cluster);
-        for object in components.flat_map(Component::objects) {
+        let components = entrypoint.iter().filter(|(_, it)| it.cluster == cluster);
+        let objects = components.flat_map(|(id, component)| {
+            let objects = component.objects().iter().enumerate();
+            objects.map(move |(index, object)| (id.object(index), object))
+        });
+        for (id, object) in objects {
             if object.identity.kind == "CustomResourceDefinition"
                 && !object.is_skipped()
                 && let Some(crd) = Crd::read(&object.node)
@@ -34,7 +36,7 @@ impl<'a> Definitions<'a> {
                 by_kind
                     .entry(crd.kind.to_string())
                     .or_default()
-                    .push(Definition { crd, object });
+                    .push(Definition { crd, id, object });
             }
         }
         Definitions {

@@ -6,7 +6,8 @@ pub use schema::internal::{
 
 pub use crate::cache::{evict, retained};
 pub use crate::diagnostic::{Conversion, SkippedPolicy, conversion};
-pub use crate::pass::run_cancellable;
+pub use crate::pass::{Reuse, run_cancellable};
+pub use crate::proofs::Proofs;
 pub use crate::secrets::{
     chart_secrets, consumed as consumed_secrets, is_in_names, values as secret_values,
 };

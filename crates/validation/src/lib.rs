@@ -23,6 +23,7 @@ mod locate;
 mod objects;
 mod pass;
 mod premise;
+mod proofs;
 mod secrets;
 mod served;
 mod spelling;

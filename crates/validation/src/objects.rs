@@ -8,6 +8,7 @@ use schema::internal::{Possible, with_possible};
 use schema::{Apply, CrdChecks, Options, Schema, Violation, ViolationKind as Kind};
 use yaml::{Node, Span};
 
+use crate::cache::Check;
 use crate::instance::{self, Effect};
 use crate::locate::{self, Field};
 use crate::premise::{Product, VersionPremise};
@@ -37,19 +38,16 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
 }
 
 pub(crate) fn check_object(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Vec<Diagnostic> {
-    if cluster
-        .cache
-        .is_some_and(|cache| cache.is_valid(cluster, applied))
-    {
+    let faulty = cluster.unless_passed(Check::Validity, applied, || {
+        let by_schema = validate(cluster, applied, &applied.node, applied.apply);
+        by_schema
+            .iter()
+            .any(|faults| !faults.is_empty())
+            .then_some(by_schema)
+    });
+    let Some(mut by_schema) = faulty else {
         return Vec::new();
-    }
-    let mut by_schema = validate(cluster, applied, &applied.node, applied.apply);
-    if by_schema.iter().all(Vec::is_empty) {
-        if let Some(cache) = cluster.cache {
-            cache.record_valid(cluster, applied);
-        }
-        return Vec::new();
-    }
+    };
     let node = traceable(applied);
     if applied.object.template.is_some() {
         by_schema = validate(cluster, applied, &node, applied.apply);

@@ -2,9 +2,11 @@
 
 use config::Config;
 use model::RenderedEntrypoint;
+use model::internal::Summaries;
 use rayon::prelude::*;
 
-use crate::{Cluster, Diagnostic, KyvernoRunner, ValidationCache, clusters, secrets};
+use crate::proofs::Proofs;
+use crate::{Cluster, Diagnostic, KyvernoRunner, ValidationCache, secrets};
 
 const PASSES: &[fn(&Cluster<'_>) -> Vec<Diagnostic>] = &[
     crate::inputs::check,
@@ -51,7 +53,12 @@ impl Validation {
         kyverno: KyvernoRunner<'_>,
         cache: &ValidationCache,
     ) -> Self {
-        run_cancellable(entrypoint, config, kyverno, cache, &|| false)
+        let reuse = Reuse {
+            cache,
+            summaries: &Summaries::default(),
+            proofs: None,
+        };
+        run_cancellable(entrypoint, config, kyverno, reuse, &|| false)
     }
 
     /// Adds the results of an external check. They must not contain Secret values.
@@ -60,17 +67,29 @@ impl Validation {
     }
 }
 
+/// The results of earlier validations.
+#[derive(Clone, Copy)]
+pub struct Reuse<'a> {
+    /// The objects that have passed in this process.
+    pub cache: &'a ValidationCache,
+    /// What was derived from the builds.
+    pub summaries: &'a Summaries,
+    /// The objects of stored builds that have passed in other processes.
+    pub proofs: Option<&'a Proofs>,
+}
+
 /// Like [`Validation::run_cached`]. The result is incomplete once `is_cancelled` returns `true`.
 pub fn run_cancellable(
     entrypoint: &RenderedEntrypoint,
     config: &Config,
     kyverno: KyvernoRunner<'_>,
-    cache: &ValidationCache,
+    reuse: Reuse<'_>,
     is_cancelled: &(dyn Fn() -> bool + Sync),
 ) -> Validation {
     let mut validation = Validation::default();
-    for mut cluster in clusters(entrypoint, config) {
-        cluster.cache = Some(cache);
+    for mut cluster in crate::cluster::summarised(entrypoint, config, reuse.summaries) {
+        cluster.cache = Some(reuse.cache);
+        cluster.proofs = reuse.proofs;
         let mut found: Vec<_> = (PASSES.par_iter())
             .filter(|_| !is_cancelled())
             .flat_map_iter(|pass| pass(&cluster))

@@ -16,6 +16,7 @@ use schema::internal::{
 use schema::{Violation, ViolationKind as Kind};
 use yaml::{Node, Span};
 
+use crate::cache::Check;
 use crate::composite::Composites;
 use crate::{Applied, Cluster, Diagnostic, RuleId, describe, objects};
 
@@ -39,10 +40,15 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
     let surveys: Vec<_> = (cluster.objects.par_iter())
         .filter_map(|applied| {
             let reference = reference(cluster, &composites, applied)?;
-            let mut found = survey(&applied.node, reference);
-            if found.undeclared.is_empty() && found.mistyped.is_empty() {
-                return None;
-            }
+            let run = || {
+                let found = survey(&applied.node, reference);
+                (!found.undeclared.is_empty() || !found.mistyped.is_empty()).then_some(found)
+            };
+            let mut found = match reference {
+                // The record of a passed check does not cover Crossplane's definitions.
+                Reference::Partial(_) => run()?,
+                _ => cluster.unless_passed(Check::Spelling, applied, run)?,
+            };
             let node = objects::traceable(applied);
             if applied.object.template.is_some() {
                 found = survey(&node, reference);

@@ -6,6 +6,7 @@ mod placement;
 mod quote;
 mod repairs;
 mod resumed;
+mod secret_values;
 mod unavailable;
 mod unlisted;
 
@@ -13,5 +14,6 @@ pub use history::{default_base, messages};
 pub(crate) use placement::place_findings;
 pub(crate) use repairs::{MAX_COMMITS, Repair, restore_failed};
 pub use resumed::{analyse_resumed, rows};
+pub(crate) use secret_values::restore_secret_values;
 pub(crate) use unavailable::{carry_unavailable, drop_borrowed_findings};
 pub(crate) use unlisted::unlisted_files;

@@ -142,6 +142,7 @@ impl History {
             let older = base.project.base(&format!("{revision}~{distance}")).ok()?;
             let mut options = base.options.clone();
             (options.stand_ins, options.earlier) = Default::default();
+            options.allow_secret_digests = false;
             let project = base.project.with_tree(older.tree().clone());
             let project = project.as_base_of(&head.project, &mut options.entrypoints);
             Some(Commit {

@@ -4,6 +4,7 @@ use std::mem::discriminant;
 use std::sync::{Arc, Mutex};
 
 use model::ComponentKey;
+use model::internal::Summaries;
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{FileId, Node, Origin, SourceMap, Span, Value};
 
@@ -18,16 +19,17 @@ impl CachedBuilder<'_> {
     pub(super) fn digest(
         &self,
         component: &ComponentKey,
-        object: &Node,
+        object: &Arc<Node>,
         values: &[ValuesSource],
     ) -> (Digest, Vec<FileId>) {
-        let mut key = Key::new(&self.file_digests);
+        let summaries = &self.cache.summaries;
+        let mut key = Key::default();
         key.digester.add(component);
-        key.node(object);
+        key.shared_node(object, summaries);
         for source in values {
-            key.values(source, self.settings);
+            key.values(source, self.settings, summaries);
         }
-        (key.digester.digest(), self.with_origins(key.seen))
+        (key.finish(&self.file_digests), self.with_origins(key.seen))
     }
 
     /// Adds the files that virtual files derive from, and removes repetitions.
@@ -72,7 +74,7 @@ impl FileDigests {
         if let Some(digest) = lock(&self.known).get(&id) {
             return *digest;
         }
-        let mut key = Key::new(self);
+        let mut key = Key::default();
         key.digester
             .add(((id.0 as usize) < self.unpooled).then_some(id));
         if let Some(file) = self.source_map.get(id) {
@@ -80,34 +82,52 @@ impl FileDigests {
             key.digester.add(contents);
             file.origin.iter().for_each(|origin| key.origin(origin));
         }
-        *lock(&self.known).entry(id).or_insert(key.digester.digest())
+        let digest = key.finish(self);
+        *lock(&self.known).entry(id).or_insert(digest)
     }
 }
 
-struct Key<'a> {
+#[derive(Default)]
+struct Key {
     digester: Digester,
-    files: &'a FileDigests,
     /// The file of the previous span.
-    file: FileId,
-    /// The files of all spans so far.
+    file: Option<FileId>,
+    /// The file of each span that is in another one than the span before.
     seen: Vec<FileId>,
 }
 
-impl<'a> Key<'a> {
-    fn new(files: &'a FileDigests) -> Self {
-        Key {
-            digester: Digester::default(),
-            files,
-            file: FileId::NONE,
-            seen: Vec::new(),
+/// The part of a key that one node contributes. It does not depend on the contents of its files.
+struct NodeKey {
+    digest: Digest,
+    seen: Vec<FileId>,
+}
+
+impl Key {
+    fn finish(&mut self, files: &FileDigests) -> Digest {
+        for id in &self.seen {
+            self.digester.add(files.get(*id));
         }
+        self.digester.digest()
     }
 
     fn span(&mut self, span: Span) {
-        let file = (span.file != self.file).then(|| self.files.get(span.file));
-        self.seen.extend(file.map(|_| span.file));
-        self.digester.add((file, span.start, span.end));
-        self.file = span.file;
+        let is_other_file = self.file.replace(span.file) != Some(span.file);
+        self.seen.extend(is_other_file.then_some(span.file));
+        self.digester.add((is_other_file, span.start, span.end));
+    }
+
+    fn shared_node(&mut self, node: &Arc<Node>, summaries: &Summaries) {
+        let own = summaries.of_shared(node, "", || {
+            let mut key = Key::default();
+            key.node(node);
+            NodeKey {
+                digest: key.digester.digest(),
+                seen: key.seen,
+            }
+        });
+        self.digester.add(own.digest);
+        self.seen.extend_from_slice(&own.seen);
+        self.file = None;
     }
 
     fn origin(&mut self, origin: &Origin) {
@@ -165,7 +185,7 @@ impl<'a> Key<'a> {
         }
     }
 
-    fn values(&mut self, source: &ValuesSource, settings: &Settings) {
+    fn values(&mut self, source: &ValuesSource, settings: &Settings, summaries: &Summaries) {
         self.digester.add(discriminant(source));
         match source {
             ValuesSource::Object(object) => {
@@ -176,11 +196,11 @@ impl<'a> Key<'a> {
                         .as_ref()
                         .map(|template| &template.placeholders),
                 ));
-                self.node(&object.node);
+                self.shared_node(&object.node, summaries);
             }
             ValuesSource::Runtime(object, keys) => {
                 self.digester.add((&object.identity, keys));
-                self.node(&object.node);
+                self.shared_node(&object.node, summaries);
             }
             ValuesSource::External(index) => {
                 if let Some(external) = settings.substitutions.get(*index) {

@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex};
 
 use ecow::EcoString;
 use kustomize::{Documents, Remote};
+use model::internal::Summaries;
 use vfs::{Backend, DirEntry, Error, Kind, Memory, Recorder, Trace, Tree};
-use yaml::FileId;
+use yaml::{FileId, Node};
 
 use super::codec::{Encoder, Tables, codec_struct};
 use super::files::Sources;
@@ -51,7 +52,7 @@ impl Conditions {
 
 impl Entry {
     /// Returns `None` if the build cannot be stored.
-    fn encode(&self, key: Digest, sources: Sources<'_>) -> Option<Pending> {
+    fn encode(&self, key: Digest, sources: Sources<'_>, summaries: &Summaries) -> Option<Pending> {
         let built = &self.result.0;
         // An error can quote the input of a generator. And every run needs the values of a
         // Secret, to redact them from its output.
@@ -72,21 +73,23 @@ impl Entry {
             key,
             record,
             strings,
+            summary: summaries.of(&built.objects),
         })
     }
 }
 
 impl CachedBuilder<'_> {
-    /// Like [`build_with_usage`]. `documents` is the request's artifact, and `values` are the
-    /// sources of the variables in `env`. Also returns the accesses to the artifact.
+    /// Like [`build_with_usage`]. `object` and `documents` are those of the request, and `values`
+    /// are the sources of the variables in `env`. Also returns the accesses to the artifact.
     pub fn kustomization(
         &self,
         request: &Request<'_>,
         env: &dyn Env,
+        object: &Arc<Node>,
         documents: &Arc<Documents>,
         values: &[ValuesSource],
     ) -> (Built, Usage, Arc<Trace>) {
-        let (inputs, input_files) = self.digest(request.key, request.object, values);
+        let (inputs, input_files) = self.digest(request.key, object, values);
         let behaviour = [
             request.strict,
             request.no_remote_bases,
@@ -98,13 +101,16 @@ impl CachedBuilder<'_> {
             artifact: Some(documents),
         };
         let persistence = self.persistence(request.object, values);
-        let decode = |record: &[u8]| {
+        let decode = |digest, record: &[u8]| {
             let (conditions, tables) = Tables::after_header::<Conditions>(record)
                 .filter(|(conditions, _)| conditions.hold(request))?;
             let files = self.source_map.with_pool(&self.cache.files);
+            let result: (Built, Usage) = tables.body(|file| sources.locate(file, &files))?;
+            let summary = self.cache.summaries.of(&result.0.objects);
+            summary.set_stored_as(digest);
             Some(Entry {
                 conditions,
-                result: tables.body(|file| sources.locate(file, &files))?,
+                result,
                 files: self.hold(files, &input_files),
             })
         };
@@ -119,7 +125,7 @@ impl CachedBuilder<'_> {
             let (result, accesses, entry) = self.build(request, env, documents, &input_files);
             if let Some(entry) = entry {
                 if let Some(persistence) = persistence
-                    && let Some(pending) = entry.encode(key, sources)
+                    && let Some(pending) = entry.encode(key, sources, &self.cache.summaries)
                 {
                     persistence.add(pending);
                 }

@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use model::Object;
-use model::internal::Lease;
+use model::internal::{Lease, Summaries};
 use yaml::{FileId, FilePool, Node, SourceFile, SourceMap};
 
 use crate::chart::ChartCache;
@@ -35,6 +35,7 @@ pub struct BuildCache {
     /// The files of the latest render. Some are parsed for no build, and so held by no entry.
     latest: Mutex<Arc<SourceMap>>,
     pub(crate) charts: Arc<ChartCache>,
+    pub(crate) summaries: Arc<Summaries>,
     kustomizations: Memo<Results<kustomization::Entry>>,
     releases: Memo<Results<release::Entry>>,
     store: Option<Arc<dyn BuildStore>>,
@@ -139,14 +140,21 @@ pub fn evict(cache: &BuildCache, extension: u8) {
     (cache.charts).evict(extension, |chart| {
         chart.iter().for_each(|it| it.evict(longer))
     });
+    cache.summaries.evict(extension);
     cache.files.retain(|_| true);
 }
 
-/// Returns the number of builds, charts and files in memory.
+/// Returns what was derived from the builds of a cache.
+pub fn summaries(cache: &BuildCache) -> &Arc<Summaries> {
+    &cache.summaries
+}
+
+/// Returns the number of builds, charts, summaries and files in memory.
 pub fn retained(cache: &BuildCache) -> usize {
     cache.kustomizations.total(|results| results.0.len())
         + cache.releases.total(|results| results.0.len())
         + cache.charts.total(|_| 1)
+        + cache.summaries.retained()
         + yaml::internal::pooled_files(&cache.files)
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use ecow::EcoString;
 use helm::Capabilities;
 use model::ComponentKey;
+use model::internal::Summaries;
 use yaml::{Node, SourceMap};
 
 use super::codec::{Encoder, Tables, codec_struct};
@@ -23,12 +24,12 @@ use crate::values::ValuesSource;
 /// The inputs that identify a render. They do not require loading the chart.
 pub(crate) struct ReleaseRequest<'a> {
     pub key: &'a ComponentKey,
-    pub object: &'a Node,
+    pub object: &'a Arc<Node>,
     pub values: &'a [ValuesSource],
     pub chart: &'a LazyChart,
     pub capabilities: &'a Capabilities,
     pub helm3: bool,
-    /// Whether another component reads one of the release's Secrets.
+    /// Whether another component reads one of the release's Secrets, or they are compared.
     pub needs_secret_values: bool,
 }
 
@@ -110,12 +111,15 @@ impl CachedBuilder<'_> {
             (accepts_digests || !conditions.has_digests)
                 && conditions.answers == conditions.queries.answers(request.capabilities)
         };
-        let decode = |record: &[u8]| {
+        let decode = |digest, record: &[u8]| {
             let (conditions, tables) = Tables::after_header(record).filter(|(it, _)| hold(it))?;
             let files = self.source_map.with_pool(&self.cache.files);
+            let rendered: Rendered = tables.body(|file| sources.locate(file, &files))?;
+            let summary = self.cache.summaries.of(&rendered.release.objects);
+            summary.set_stored_as(digest);
             Some(Entry {
                 conditions,
-                rendered: tables.body(|file| sources.locate(file, &files))?,
+                rendered,
                 files: self.hold(files, &input_files),
             })
         };
@@ -142,7 +146,7 @@ impl CachedBuilder<'_> {
             );
             self.cache.count(false);
             if let Some(persistence) = persistence
-                && let Some(pending) = entry.encode(key, request, sources)
+                && let Some(pending) = entry.encode(key, request, sources, &self.cache.summaries)
             {
                 persistence.add(pending);
             }
@@ -171,6 +175,7 @@ impl Entry {
         key: Digest,
         request: &ReleaseRequest<'_>,
         sources: Sources<'_>,
+        summaries: &Summaries,
     ) -> Option<Pending> {
         let Rendered { release, usage, .. } = &self.rendered;
         // Contracts are read from the loaded chart. An error can quote any value. And inline
@@ -207,6 +212,7 @@ impl Entry {
             key,
             record,
             strings,
+            summary: summaries.of(&release.objects),
         })
     }
 }

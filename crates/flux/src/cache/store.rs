@@ -1,10 +1,11 @@
 //! Exchanges encoded builds with storage that outlives the process.
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use aho_corasick::AhoCorasick;
 use ecow::EcoString;
+use model::internal::Summary;
 use rayon::prelude::*;
 
 use super::BuildCache;
@@ -30,6 +31,7 @@ pub(super) struct Pending {
     pub record: Vec<u8>,
     /// The strings of its inputs and results, to be searched for secrets.
     pub strings: Vec<EcoString>,
+    pub summary: Arc<Summary>,
 }
 
 /// The new builds of a render. They wait until its secrets are known, and are lost if it fails.
@@ -49,8 +51,16 @@ pub(super) struct Persistence<'a> {
 
 impl Persistence<'_> {
     /// Returns the first result that `decode` accepts among the records of a key, newest first.
-    pub fn find<T>(self, key: Digest, decode: impl FnMut(&[u8]) -> Option<T>) -> Option<T> {
-        records(&self.store.read(&key.0)?).find_map(decode)
+    /// It also gets the record's digest.
+    pub fn find<T>(
+        self,
+        key: Digest,
+        mut decode: impl FnMut([u8; 32], &[u8]) -> Option<T>,
+    ) -> Option<T> {
+        records(&self.store.read(&key.0)?).find_map(|record| {
+            let (digest, record) = record.split_first_chunk()?;
+            decode(*digest, record)
+        })
     }
 
     pub fn add(self, pending: Pending) {
@@ -73,12 +83,19 @@ impl Unstored {
         let Ok(forbidden) = AhoCorasick::new(std::mem::take(&mut *lock(&self.forbidden))) else {
             return;
         };
-        let public: Vec<Pending> = (pending.into_par_iter())
+        let public: Vec<(Digest, Vec<u8>)> = pending
+            .into_par_iter()
             .filter(|pending| forbidden.patterns_len() == 0 || !forbidden.is_match(&pending.record))
             .filter(|pending| !pending.strings.iter().any(|text| is_secret(text)))
+            .map(|pending| {
+                // Only now, because a digest would let a reader confirm a guess of a secret.
+                let digest = Digest::of(&pending.record).0;
+                pending.summary.set_stored_as(digest);
+                (pending.key, [&digest[..], &pending.record].concat())
+            })
             .collect();
         let mut by_key: BTreeMap<[u8; 32], Vec<Vec<u8>>> = BTreeMap::new();
-        for Pending { key, record, .. } in public.into_iter().rev() {
+        for (key, record) in public.into_iter().rev() {
             by_key.entry(key.0).or_default().push(record);
         }
         let entries: Vec<_> = (by_key.into_par_iter())

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use ecow::{EcoString, eco_format};
 use helm::semver::Version;
 use helm::{Chart, Data, Package};
-use model::internal::Lease;
+use model::internal::{Lease, Summaries};
 use rustc_hash::FxHashMap;
 use yaml::{FileId, Limits, Node, Span};
 
@@ -117,6 +117,7 @@ pub(crate) enum LoadError {
 pub(crate) fn locate(
     settings: &Settings,
     cache: &ChartCache,
+    summaries: &Summaries,
     request: &ChartRequest,
 ) -> Result<Arc<LazyChart>, LoadError> {
     let found = find(settings, &request.location)?;
@@ -135,7 +136,9 @@ pub(crate) fn locate(
         tag: found.tag,
     };
     let content_digest = match &found.content {
-        Content::Archive(bytes) => Digest::of(("archive", bytes)),
+        Content::Archive(bytes) => {
+            *summaries.of_shared(bytes, "archive", || Digest::of(("archive", bytes)))
+        }
         Content::Parsed(chart) => super::digest::of_chart(chart),
     };
     let digest = Digest::of((content_digest, &adjustments));

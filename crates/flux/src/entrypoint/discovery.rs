@@ -37,12 +37,11 @@ impl Evidence {
     pub fn new(workspace: &Workspace<'_>) -> Option<Self> {
         let artifact = workspace.repository().ok()?;
         let (provisioning, (documents, scan, excluded)) = rayon::join(
-            || Provisioning::search(workspace.checkout(), &artifact),
+            || Provisioning::search(workspace.checkout(), &artifact, &workspace.summaries),
             || {
                 let documents = sourceignore::with_reincluded_files(workspace);
                 let documents = documents.unwrap_or_else(|| artifact.clone());
-                let is_own_url = |url: &str| workspace.is_repo_url(url);
-                let scan = Scan::new(&documents, &yaml_files(&documents), &is_own_url);
+                let scan = Scan::new(workspace, &documents, &yaml_files(&documents));
                 let excluded = sourceignore::excluded_syncs(workspace, &documents, &scan);
                 (documents, scan, excluded)
             },

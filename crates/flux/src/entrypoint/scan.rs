@@ -6,7 +6,7 @@ use ecow::EcoString;
 use kustomize::Documents;
 use memchr::memmem;
 use model::Object;
-use model::internal::has_placeholder;
+use model::internal::{Summaries, has_placeholder};
 use rayon::prelude::*;
 use vfs::Kind;
 use yaml::Node;
@@ -18,6 +18,7 @@ use crate::instance::Instance;
 use crate::layout;
 use crate::source::definition::SourceDefinition;
 use crate::spec::{KUSTOMIZE_GROUP, text};
+use crate::workspace::Workspace;
 
 /// The scan results, ordered by file name.
 #[derive(Default)]
@@ -88,15 +89,12 @@ const MAX_FILE_SIZE: usize = 1 << 20;
 
 impl Scan {
     /// Scans YAML files. Unparsable files are skipped, since the build reports them.
-    pub fn new(
-        documents: &Documents,
-        files: &[EcoString],
-        is_own_url: &dyn Fn(&str) -> bool,
-    ) -> Scan {
+    pub fn new(workspace: &Workspace<'_>, documents: &Documents, files: &[EcoString]) -> Scan {
+        let summaries = &workspace.summaries;
         let found: Vec<Scan> = files
             .par_iter()
             .with_max_len(FILES_PER_TASK)
-            .map(|file| scan_file(documents, file))
+            .map(|file| scan_file(documents, file, summaries))
             .collect();
         let mut scan = Scan::default();
         for mut part in found {
@@ -112,7 +110,7 @@ impl Scan {
         scan.replace_placeholders(documents);
         scan.resolve_variables(documents);
         scan.subtrees = artifact_root::subtrees(documents, &scan.kustomizations);
-        scan.locate_syncs(documents, is_own_url);
+        scan.locate_syncs(documents, &|url| workspace.is_repo_url(url));
         scan
     }
 
@@ -292,7 +290,40 @@ pub(super) fn yaml_files(documents: &Documents) -> Vec<EcoString> {
     files
 }
 
-fn scan_file(documents: &Documents, file: &EcoString) -> Scan {
+/// What a file may define, according to a search of its text.
+struct Markers {
+    has_instance: bool,
+    has_kustomization: bool,
+    has_release: bool,
+    /// The paths in its patches, templates, charts and generated artifacts.
+    mentions: Vec<EcoString>,
+}
+
+impl Markers {
+    fn of(bytes: &[u8]) -> Self {
+        let has = |text: &str| memmem::find(bytes, text.as_bytes()).is_some();
+        let has_release = has("kind: HelmRelease") && has("helm.toolkit.fluxcd.io/");
+        let mut mentions = Vec::new();
+        if (has("Kustomization") && (has("patch") || has("ResourceSet")))
+            || (has_release && has("GitRepository"))
+            || has("ArtifactGenerator")
+        {
+            mentions.extend(
+                String::from_utf8_lossy(bytes)
+                    .lines()
+                    .filter_map(mentioned_path),
+            );
+        }
+        Markers {
+            has_instance: has("FluxInstance") || (has("instance:") && has("sync:")),
+            has_kustomization: has(KUSTOMIZE_GROUP),
+            has_release,
+            mentions,
+        }
+    }
+}
+
+fn scan_file(documents: &Documents, file: &EcoString, summaries: &Summaries) -> Scan {
     let mut scan = Scan::default();
     let Ok(bytes) = documents.utf8_bytes(file) else {
         return scan;
@@ -300,23 +331,15 @@ fn scan_file(documents: &Documents, file: &EcoString) -> Scan {
     if bytes.len() > MAX_FILE_SIZE {
         return scan;
     }
-    let has = |text: &str| memmem::find(&bytes, text.as_bytes()).is_some();
+    let markers = summaries.of_shared(&bytes, "", || Markers::of(&bytes));
     let gotk = file.rsplit('/').next() == Some("gotk-sync.yaml");
-    let instance = has("FluxInstance") || (has("instance:") && has("sync:"));
-    let applies = has(KUSTOMIZE_GROUP);
-    let release = has("kind: HelmRelease") && has("helm.toolkit.fluxcd.io/");
-    if release {
+    if markers.has_release {
         scan.releases.push(file.clone());
     }
-    if (has("Kustomization") && (has("patch") || has("ResourceSet")))
-        || (release && has("GitRepository"))
-        || has("ArtifactGenerator")
-    {
-        let text = String::from_utf8_lossy(&bytes);
-        let paths = text.lines().filter_map(mentioned_path);
-        scan.mentions.extend(paths.map(|path| (file.clone(), path)));
-    }
-    if !(gotk || instance || applies) {
+    let mentions = markers.mentions.iter();
+    scan.mentions
+        .extend(mentions.map(|path| (file.clone(), path.clone())));
+    if !(gotk || markers.has_instance || markers.has_kustomization) {
         return scan;
     }
     let objects: Vec<Arc<Object>> = match documents.objects(file) {
@@ -334,7 +357,7 @@ fn scan_file(documents: &Documents, file: &EcoString) -> Scan {
             None => scan.placeholders.extend(bootstrapped_by(file)),
         }
     }
-    if instance {
+    if markers.has_instance {
         let mut candidate: Vec<InstanceCandidate> = objects
             .iter()
             .cloned()

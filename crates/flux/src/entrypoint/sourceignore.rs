@@ -28,7 +28,7 @@ pub(super) fn excluded_syncs(
     };
     let mut files: Vec<EcoString> = yaml_files(&checkout);
     files.retain(|file| artifact.probe(file).is_none() && is_live(layout::parent(file)));
-    let excluded = Scan::new(&checkout, &files, &|url| workspace.is_repo_url(url));
+    let excluded = Scan::new(workspace, &checkout, &files);
     let is_excluded = |sync: &&SyncConfig| {
         sync.repository_path().is_some_and(|path| {
             is_directory(tree, "", &path) && artifact.probe(&path).is_none() && is_live(&path)

@@ -137,6 +137,7 @@ impl Survey {
             &repository.texts,
             &reached,
             settings.partial,
+            &workspace.summaries,
             &mut all,
         );
         if let (Ok(documents), false) = (workspace.repository(), settings.partial) {

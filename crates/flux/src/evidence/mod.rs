@@ -7,10 +7,12 @@ mod paths;
 mod platforms;
 mod scripts;
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use ecow::EcoString;
 use kustomize::Documents;
+use model::internal::Summaries;
 use model::{BootstrapFact, FactOrigin, Provision, RenderedEntrypoint};
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
@@ -35,11 +37,13 @@ pub(crate) fn record(
     source_map: &SourceMap,
     reached: &FxHashSet<EcoString>,
     partial: bool,
+    summaries: &Summaries,
     entrypoints: &mut [RenderedEntrypoint],
 ) {
     let search = Search {
         layout: Layout::new(tree, reached, partial),
         documents: Arc::new(Documents::new(tree.clone(), SourceMap::new())),
+        summaries,
     };
     let found: Vec<Found> = search
         .layout
@@ -84,6 +88,7 @@ fn belongs_to_other(file: &str, entrypoint: &str, all: &[EcoString]) -> bool {
 }
 
 /// A fact and the file that defines its resource, which a script may only refer to.
+#[derive(Clone)]
 struct Found {
     fact: BootstrapFact,
     defined_in: EcoString,
@@ -108,56 +113,81 @@ fn locate(
 struct Search<'a> {
     layout: Layout<'a>,
     documents: Arc<Documents>,
+    summaries: &'a Summaries,
+}
+
+/// What the text of one file shows.
+#[derive(Default)]
+struct Searched {
+    found: Vec<Found>,
+    /// The paths that it applies as a script, each after its line.
+    applies: Vec<(u32, String)>,
+}
+
+fn decode(bytes: &[u8]) -> Cow<'_, str> {
+    config::decode_text(bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes))
+}
+
+fn search_text(file: &EcoString, role: Role, text: &str) -> Searched {
+    let role = match role {
+        _ if script::is_test_job(file, text) => return Searched::default(),
+        Role::Manifest | Role::Omitted | Role::Other if holds_commands(text) => Role::Script,
+        role => role,
+    };
+    let origin = match role {
+        Role::Script => Some(FactOrigin::Script),
+        Role::Template | Role::Manifest => Some(FactOrigin::Unreached),
+        Role::Omitted => Some(FactOrigin::Omitted),
+        // Manifests in prose are usually illustrations.
+        Role::Readme | Role::Other => None,
+    };
+    let (mut found, mut applies) = (Vec::new(), Vec::new());
+    if let Some(origin) = origin {
+        found.extend(locate(manifests::objects(text), file, origin));
+    }
+    if role == Role::Other && file.starts_with('.') && is_yaml(file) {
+        let objects = manifests::objects(text).into_iter();
+        let stand_ins = objects.map(|(line, it)| (line, Provision::StandIn(Box::new(it))));
+        found.extend(locate(stand_ins.collect(), file, FactOrigin::Unreached));
+    }
+    // A manifest that is meant for Flux does not set up this cluster.
+    if role != Role::Omitted {
+        let settings = platforms::search(text, role == Role::Readme);
+        found.extend(locate(settings, file, FactOrigin::Script));
+    }
+    if matches!(role, Role::Script | Role::Template | Role::Readme) {
+        let script = scripts::search(text, role == Role::Readme);
+        found.extend(locate(script.provides, file, FactOrigin::Script));
+        applies = script.applies;
+    }
+    Searched { found, applies }
 }
 
 impl Search<'_> {
-    /// Reads a file. An unreadable or oversized one counts as empty.
+    /// Reads a file, unless it is unreadable or oversized.
+    fn bytes(&self, file: &str) -> Option<Arc<[u8]>> {
+        let bytes = self.documents.tree().read(file).ok();
+        bytes.filter(|bytes| bytes.len() <= MAX_FILE_SIZE)
+    }
+
     fn read(&self, file: &str) -> String {
-        match self.documents.tree().read(file) {
-            Ok(bytes) if bytes.len() <= MAX_FILE_SIZE => config::decode_text(&bytes)
-                .unwrap_or_else(|_| String::from_utf8_lossy(&bytes))
-                .into_owned(),
-            _ => String::new(),
-        }
+        decode(&self.bytes(file).unwrap_or_default()).into_owned()
     }
 
     fn file(&self, file: &EcoString) -> Vec<Found> {
         let Some(role) = self.layout.role(file) else {
             return Vec::new();
         };
-        let text = self.read(file);
-        let role = match role {
-            _ if script::is_test_job(file, &text) => return Vec::new(),
-            Role::Manifest | Role::Omitted | Role::Other if holds_commands(&text) => Role::Script,
-            role => role,
+        let Some(bytes) = self.bytes(file) else {
+            return Vec::new();
         };
-        let origin = match role {
-            Role::Script => Some(FactOrigin::Script),
-            Role::Template | Role::Manifest => Some(FactOrigin::Unreached),
-            Role::Omitted => Some(FactOrigin::Omitted),
-            // Manifests in prose are usually illustrations.
-            Role::Readme | Role::Other => None,
-        };
-        let mut found = Vec::new();
-        if let Some(origin) = origin {
-            found.extend(locate(manifests::objects(&text), file, origin));
-        }
-        if role == Role::Other && file.starts_with('.') && is_yaml(file) {
-            let objects = manifests::objects(&text).into_iter();
-            let stand_ins = objects.map(|(line, it)| (line, Provision::StandIn(Box::new(it))));
-            found.extend(locate(stand_ins.collect(), file, FactOrigin::Unreached));
-        }
-        // A manifest that is meant for Flux does not set up this cluster.
-        if role != Role::Omitted {
-            let settings = platforms::search(&text, role == Role::Readme);
-            found.extend(locate(settings, file, FactOrigin::Script));
-        }
-        if matches!(role, Role::Script | Role::Template | Role::Readme) {
-            let script = scripts::search(&text, role == Role::Readme);
-            found.extend(locate(script.provides, file, FactOrigin::Script));
-            for (line, path) in script.applies.iter().take(MAX_PATHS) {
-                found.extend(self.applied(file, *line, path));
-            }
+        let search = || search_text(file, role, &decode(&bytes));
+        let searched = self
+            .summaries
+            .of_shared(&bytes, &format!("{role:?} {file}"), search);
+        let mut found = searched.found.clone();
+        for (line, path) in searched.applies.iter().take(MAX_PATHS) {
+            found.extend(self.applied(file, *line, path));
         }
         found
     }

@@ -6,6 +6,7 @@ mod unsupported;
 use std::sync::Arc;
 
 use ecow::EcoString;
+use model::internal::Summaries;
 use model::{ComponentKey, Object, Problem};
 
 use crate::artifact_generator::{GeneratedArtifact, outputs};
@@ -37,28 +38,22 @@ pub(crate) struct Definitions {
     pub used_apis: Vec<String>,
     /// The Flux version and feature gates.
     pub flux: FluxHints,
-    /// The events of a chart's hooks.
-    pub hook_events: Vec<EcoString>,
-    /// Whether digests replace the values of the Secrets, because the build was stored.
-    pub has_digests: bool,
-    /// The inputs of a release whose chart is available.
-    pub release: Option<Arc<crate::compose::effects::Inputs>>,
-    /// The failed request of a release whose chart is not.
-    pub unfetched: Option<Box<crate::mirror::FailedRequest>>,
     /// Flux controllers.
     pub controllers: Vec<crate::controllers::Process>,
     /// Unsupported features.
     pub unsupported: Vec<Problem>,
 }
 
-/// Collects the definitions in `objects`, in order.
-pub(crate) fn extract(objects: &[Arc<Object>]) -> Definitions {
-    let mut definitions = Definitions::default();
-    for object in objects {
-        definitions.add(object);
-    }
-    definitions.used_apis = crate::apis::used_by(objects);
-    definitions
+/// Returns the definitions in `objects`, in order.
+pub(crate) fn extract(objects: &[Arc<Object>], summaries: &Summaries) -> Arc<Definitions> {
+    summaries.of(objects).part(|objects| {
+        let mut definitions = Definitions::default();
+        for object in objects {
+            definitions.add(object);
+        }
+        definitions.used_apis = crate::apis::used_by(objects);
+        definitions
+    })
 }
 
 impl Definitions {

@@ -64,6 +64,8 @@ pub struct ComponentFiles {
     pub ingredients: Ingredients,
     /// The normalised addresses of its remote content, whether or not that was available.
     pub remotes: Vec<EcoString>,
+    /// Whether digests replace the values of its Secrets.
+    pub has_digests: bool,
     /// The effective Flux object.
     pub(crate) node: Arc<Node>,
     pub(crate) reads: Option<Reads>,

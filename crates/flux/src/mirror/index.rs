@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use ecow::{EcoString, eco_format};
+use model::internal::Summaries;
 use rustc_hash::FxHashMap;
 use vfs::{ArchiveLimits, Tree, unpack_tar_gz};
 
@@ -31,6 +32,13 @@ use crate::mirror::{
 /// had other content of that kind.
 pub struct IndexMirror {
     tree: Tree,
+    index: Arc<Index>,
+    summaries: Arc<Summaries>,
+    unpacked: Mutex<FxHashMap<EcoString, Option<Tree>>>,
+}
+
+/// The contents of `index.json`.
+struct Index {
     git: FxHashMap<EcoString, Vec<IndexEntry>>,
     oci: FxHashMap<EcoString, Vec<IndexEntry>>,
     bucket: FxHashMap<EcoString, Vec<IndexEntry>>,
@@ -38,7 +46,6 @@ pub struct IndexMirror {
     helm: FxHashMap<(EcoString, EcoString), Vec<IndexEntry>>,
     http: FxHashMap<EcoString, EcoString>,
     absent: LookupFailures,
-    unpacked: Mutex<FxHashMap<EcoString, Option<Tree>>>,
 }
 
 /// The index entry for one reference of a URL.
@@ -49,19 +56,24 @@ struct IndexEntry {
     file: EcoString,
 }
 
-impl IndexMirror {
-    /// Returns the index reference for a non-default layer of an artifact.
-    pub fn layer(tag: &str, media_type: &str) -> EcoString {
-        eco_format!("{tag} {media_type}")
-    }
+/// Like [`IndexMirror::open`]. Parses and unpacks only the files that `summaries` has not seen.
+pub fn open_index(tree: Tree, summaries: Arc<Summaries>) -> Result<IndexMirror, EcoString> {
+    let bytes = tree
+        .read("index.json")
+        .map_err(|error| eco_format!("{error}"))?;
+    let index = summaries.of_shared(&bytes, "", || Index::parse(&bytes).map(Arc::new));
+    Ok(IndexMirror {
+        tree,
+        index: Result::clone(&index)?,
+        summaries,
+        unpacked: Mutex::default(),
+    })
+}
 
-    /// Opens a mirror directory. Fails if `index.json` is missing or is not valid JSON.
-    pub fn open(tree: Tree) -> Result<Self, EcoString> {
-        let bytes = tree
-            .read("index.json")
-            .map_err(|error| eco_format!("{error}"))?;
+impl Index {
+    fn parse(bytes: &[u8]) -> Result<Self, EcoString> {
         let text =
-            config::decode_text(&bytes).map_err(|error| eco_format!("index.json: {error}"))?;
+            config::decode_text(bytes).map_err(|error| eco_format!("index.json: {error}"))?;
         let index: serde_json::Value =
             serde_json::from_str(&text).map_err(|error| eco_format!("index.json: {error}"))?;
         let section = |kind: &str| {
@@ -97,7 +109,7 @@ impl IndexMirror {
             .and_then(|urls| urls.as_object())
             .into_iter()
             .flatten();
-        Ok(IndexMirror {
+        Ok(Index {
             git: section("git"),
             oci: section("oci"),
             bucket: section("bucket"),
@@ -106,9 +118,19 @@ impl IndexMirror {
             http: http
                 .filter_map(|(url, file)| Some((storable_url(url), file.as_str()?.into())))
                 .collect(),
-            tree,
-            unpacked: Mutex::default(),
         })
+    }
+}
+
+impl IndexMirror {
+    /// Returns the index reference for a non-default layer of an artifact.
+    pub fn layer(tag: &str, media_type: &str) -> EcoString {
+        eco_format!("{tag} {media_type}")
+    }
+
+    /// Opens a mirror directory. Fails if `index.json` is missing or is not valid JSON.
+    pub fn open(tree: Tree) -> Result<Self, EcoString> {
+        open_index(tree, Arc::default())
     }
 
     fn lookup(
@@ -126,15 +148,19 @@ impl IndexMirror {
             return tree.clone();
         }
         // Unpack outside the lock: it is slow, and duplicate work is harmless.
-        let tree = self
-            .read(file)
-            .and_then(|bytes| unpack_tar_gz(&bytes, ArchiveLimits::default()).ok())
-            .map(Tree::new);
+        let tree = self.read(file).and_then(|bytes| {
+            let unpack = || {
+                unpack_tar_gz(&bytes, ArchiveLimits::default())
+                    .ok()
+                    .map(Tree::new)
+            };
+            Option::clone(&self.summaries.of_shared(&bytes, "unpacked", unpack))
+        });
         self.lock().entry(file.clone()).or_insert(tree).clone()
     }
 
     fn artifact(&self, url: &str, reference: &str) -> Option<&IndexEntry> {
-        find(&self.oci, url, reference)
+        find(&self.index.oci, url, reference)
     }
 
     fn read(&self, file: &str) -> Option<Arc<[u8]>> {
@@ -190,40 +216,40 @@ impl IndexEntry {
 
 impl Mirror for IndexMirror {
     fn git(&self, url: &str, reference: &str) -> Option<Tree> {
-        self.lookup(&self.git, url, reference)
+        self.lookup(&self.index.git, url, reference)
     }
 
     fn oci(&self, url: &str, tag: &str) -> Option<Tree> {
-        self.lookup(&self.oci, url, tag)
+        self.lookup(&self.index.oci, url, tag)
     }
 
     fn oci_layer(&self, url: &str, tag: &str, media_type: &str) -> Option<Tree> {
-        let layer = self.lookup(&self.oci, url, &IndexMirror::layer(tag, media_type));
+        let layer = self.lookup(&self.index.oci, url, &IndexMirror::layer(tag, media_type));
         layer.or_else(|| self.oci(url, tag))
     }
 
     fn bucket(&self, bucket: &BucketAddress) -> Option<Tree> {
-        self.lookup(&self.bucket, &bucket.address(), &bucket.prefix)
+        self.lookup(&self.index.bucket, &bucket.address(), &bucket.prefix)
     }
 
     fn file(&self, url: &str) -> Option<Arc<[u8]>> {
-        self.read(self.http.get(&storable_url(url))?)
+        self.read(self.index.http.get(&storable_url(url))?)
     }
 
     fn chart_versions(&self, url: &str, chart: &str) -> Vec<EcoString> {
-        let entries = self.helm.get(&(index_key(url), chart.into()));
+        let entries = self.index.helm.get(&(index_key(url), chart.into()));
         let entries = entries.into_iter().flatten();
         entries.map(|entry| entry.reference.clone()).collect()
     }
 
     fn chart(&self, url: &str, chart: &str, version: &str) -> Option<ChartContent> {
-        let mut entries = self.helm.get(&(index_key(url), chart.into()))?.iter();
+        let mut entries = self.index.helm.get(&(index_key(url), chart.into()))?.iter();
         let entry = entries.find(|entry| entry.reference == version)?;
         self.read(&entry.file).map(ChartContent::Archive)
     }
 
     fn tags(&self, url: &str) -> Vec<EcoString> {
-        let entries = self.oci.get(&index_key(url)).into_iter().flatten();
+        let entries = self.index.oci.get(&index_key(url)).into_iter().flatten();
         entries.map(|entry| entry.reference.clone()).collect()
     }
 
@@ -233,7 +259,7 @@ impl Mirror for IndexMirror {
     }
 
     fn commit(&self, url: &str, reference: &str) -> Option<EcoString> {
-        let commit = &find(&self.git, url, reference)?.commit;
+        let commit = &find(&self.index.git, url, reference)?.commit;
         (!commit.is_empty()).then(|| commit.clone())
     }
 
@@ -243,7 +269,7 @@ impl Mirror for IndexMirror {
     }
 
     fn absence(&self, request: &SourceRequest<'_>) -> Option<LookupFailure> {
-        self.absent.get(request).cloned()
+        self.index.absent.get(request).cloned()
     }
 }
 
@@ -265,7 +291,7 @@ mod tests {
         assert!(mirror.file("https://example.com/g.yaml").is_none());
         // The entry exists, but its file is not an archive.
         assert!(mirror.git("https://git.example.com/a/b", "v1").is_none());
-        let entries = mirror.git.get("git.example.com/a/b").unwrap();
+        let entries = mirror.index.git.get("git.example.com/a/b").unwrap();
         assert!(
             entries[0].matches("refs/tags/v1")
                 && entries[0].matches("0123")

@@ -20,7 +20,7 @@ pub use charts::ChartContent;
 pub(crate) use charts::ChartDirectory;
 pub use failure::{Certainty, LookupFailure, RequestKey, absent_entry};
 pub(crate) use failure::{FailedRequest, LookupFailures, failed_request};
-pub use index::IndexMirror;
+pub use index::{IndexMirror, open_index};
 
 use crate::mirror::auth::SourceAuth;
 use crate::version_range;

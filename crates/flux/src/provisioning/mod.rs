@@ -7,8 +7,11 @@ pub(crate) mod imports;
 pub(crate) mod roots;
 pub(crate) mod versions;
 
+use std::sync::Arc;
+
 use ecow::EcoString;
 use kustomize::Documents;
+use model::internal::Summaries;
 use rayon::prelude::*;
 use vfs::{Kind, Tree};
 
@@ -58,31 +61,20 @@ impl Format {
 
 impl Provisioning {
     /// Searches the whole checkout. Files in `artifact` are read through its cache.
-    pub fn search(checkout: &Tree, artifact: &Documents) -> Self {
-        let found: Vec<Self> = files(checkout)
+    pub fn search(checkout: &Tree, artifact: &Documents, summaries: &Summaries) -> Self {
+        let found: Vec<Arc<Self>> = files(checkout)
             .par_iter()
             .filter_map(|(path, format)| {
                 let bytes = artifact.bytes(path).or_else(|_| checkout.read(path));
                 let bytes = bytes.ok().filter(|bytes| bytes.len() <= MAX_FILE_SIZE)?;
-                let text = &config::decode_text(&bytes).ok()?;
-                let mut found = Self::default();
-                if !script::is_test_job(path, text) {
-                    found.roots = roots::find(path, *format == Some(Format::Infrastructure), text);
-                }
-                if path.to_ascii_lowercase().ends_with("readme.md") {
-                    found.imports = imports::find(path, text);
-                }
-                if let Some(format) = format {
-                    found.pins = versions::find(path, *format, text);
-                }
-                Some(found)
+                Some(summaries.of_shared(&bytes, path, || Self::of_file(path, *format, &bytes)))
             })
             .collect();
         let mut all = Self::default();
         for part in found {
-            all.roots.extend(part.roots);
-            all.imports.extend(part.imports);
-            all.pins.extend(part.pins);
+            all.roots.extend_from_slice(&part.roots);
+            all.imports.extend_from_slice(&part.imports);
+            all.pins.extend_from_slice(&part.pins);
         }
         // Prose often repeats a script, with illustrative values.
         all.roots.sort_by_key(|group| group.origin.contains(".md:"));
@@ -93,6 +85,23 @@ impl Provisioning {
             !group.roots.is_empty()
         });
         all
+    }
+
+    fn of_file(path: &EcoString, format: Option<Format>, bytes: &[u8]) -> Self {
+        let mut found = Self::default();
+        let Ok(text) = &config::decode_text(bytes) else {
+            return found;
+        };
+        if !script::is_test_job(path, text) {
+            found.roots = roots::find(path, format == Some(Format::Infrastructure), text);
+        }
+        if path.to_ascii_lowercase().ends_with("readme.md") {
+            found.imports = imports::find(path, text);
+        }
+        if let Some(format) = format {
+            found.pins = versions::find(path, format, text);
+        }
+        found
     }
 }
 

@@ -19,7 +19,7 @@ use crate::mirror::{
 };
 use crate::usage::Usage;
 use crate::values::ValuesSource;
-use crate::walk::helm_release;
+use crate::walk::helm_release::{self, ReleaseState};
 use crate::walk::plan::{ComponentInputs, KustomizationInputs};
 use crate::workspace::Workspace;
 use crate::{Settings, Variable};
@@ -35,7 +35,7 @@ pub(crate) struct Job {
 /// A pending build of a Kustomization.
 struct KustomizationJob<'a> {
     key: &'a ComponentKey,
-    node: &'a Node,
+    node: &'a Arc<Node>,
     spec: &'a KustomizationSpec,
     inputs: &'a KustomizationInputs,
 }
@@ -44,7 +44,8 @@ struct KustomizationJob<'a> {
 pub(crate) struct JobResult {
     pub state: State,
     pub problems: Vec<Problem>,
-    pub definitions: Definitions,
+    pub definitions: Arc<Definitions>,
+    pub release: ReleaseState,
     pub usage: Usage,
     /// The chart's API queries.
     pub api_queries: apis::ApiQueries,
@@ -99,7 +100,7 @@ fn run(workspace: &Workspace<'_>, job: &Job) -> JobResult {
             helm_release::build(workspace, &job.key, &job.node, spec, inputs)
         }
         (Spec::ResourceSet(_), ComponentInputs::ResourceSet(providers)) => {
-            super::resource_set::build(&job.node, providers, &workspace.source_map)
+            super::resource_set::build(&job.node, providers, workspace)
         }
         _ => unbuilt("internal error: inputs do not match the kind"),
     }
@@ -109,7 +110,8 @@ fn unbuilt(reason: &str) -> JobResult {
     JobResult {
         state: State::Opaque(reason.into()),
         problems: Vec::new(),
-        definitions: Definitions::default(),
+        definitions: Arc::default(),
+        release: ReleaseState::default(),
         usage: Usage::default(),
         api_queries: apis::ApiQueries::default(),
         reads: None,
@@ -131,8 +133,13 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
     let env = BuildEnv { job, settings };
     let (mut built, mut usage, accesses) = match &workspace.cached {
         Some(cached) => {
-            let (built, usage, accesses) =
-                cached.kustomization(&request, &env, &job.inputs.documents, &job.inputs.values);
+            let (built, usage, accesses) = cached.kustomization(
+                &request,
+                &env,
+                job.node,
+                &job.inputs.documents,
+                &job.inputs.values,
+            );
             (built, usage, Some(accesses))
         }
         None => {
@@ -168,7 +175,8 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         job.spec.path_span,
     );
     JobResult {
-        definitions: extract(&built.objects),
+        definitions: extract(&built.objects, &workspace.summaries),
+        release: ReleaseState::default(),
         state: state(built.outcome, built.objects),
         problems: built.problems,
         usage,

@@ -14,7 +14,7 @@ use crate::usage::Usage;
 use crate::values::{Values, ValuesSource};
 use crate::walk::build::{self, Job};
 use crate::walk::fixpoint::ROOT;
-use crate::walk::helm_release;
+use crate::walk::helm_release::{self, ReleaseState};
 use crate::walk::plan::{ComponentInputs, KustomizationInputs, Plan};
 use crate::{apis, spec, submodules};
 
@@ -58,6 +58,7 @@ pub(crate) struct Slot {
     pub usage: Usage,
     pub reads: Option<Reads>,
     pub definitions: Arc<Definitions>,
+    pub release: ReleaseState,
 }
 
 /// The behaviour of kustomize-controller that depends on its version and flags.
@@ -99,6 +100,7 @@ impl Slot {
             usage: Usage::default(),
             reads: None,
             definitions: Arc::default(),
+            release: ReleaseState::default(),
         }
     }
 
@@ -308,6 +310,7 @@ impl Slot {
                 self.usage = Usage::default();
                 self.reads = None;
                 self.definitions = Arc::default();
+                self.release = ReleaseState::default();
                 None
             }
         }
@@ -335,6 +338,7 @@ impl Slot {
         self.refused = true;
         self.state = State::Failed(model::Rendered::default());
         self.definitions = Arc::default();
+        self.release = ReleaseState::default();
         self.problems = vec![Problem::Build {
             message,
             span: None,
@@ -350,7 +354,8 @@ impl Slot {
         self.usage = built.usage;
         self.reads = built.reads;
         self.api_queries = built.api_queries;
-        self.definitions = Arc::new(built.definitions);
+        self.definitions = built.definitions;
+        self.release = built.release;
     }
 
     /// Whether the last build lacked its chart, a remote base or a remote file.
@@ -364,7 +369,7 @@ impl Slot {
                 }
             )
         };
-        self.definitions.unfetched.is_some() || self.problems.iter().any(is_lacking)
+        self.release.unfetched.is_some() || self.problems.iter().any(is_lacking)
     }
 
     /// Returns the artifact of the last build.

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
-use kubeapi::Crd;
 use model::{
     Artifact, Assumption, Component, Identity, Problem, Reference, RenderedEntrypoint, SourceKey,
     Spec, State,
@@ -19,7 +18,7 @@ use crate::in_cluster::InCluster;
 use crate::values::ValuesSource;
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::{ROOT, Walk, reachable, sources};
-use crate::walk::{source_facts, unfetched};
+use crate::walk::{scope, source_facts, unfetched};
 
 impl Walk<'_> {
     /// Returns the rendered entrypoint. The root component is first, and the others are sorted
@@ -64,7 +63,7 @@ impl Walk<'_> {
             .filter_map(|index| self.slots.get(*index))
             .map(|slot| component(slot, &new_index, &mut sources))
             .collect();
-        clear_cluster_scoped_namespaces(&mut components);
+        scope::clear_namespaces(&mut components, &self.workspace.summaries);
         crate::controllers::effects::apply(&self.flags, &mut components);
         let usages: Vec<_> = order
             .iter()
@@ -82,7 +81,7 @@ impl Walk<'_> {
             .map(model::ComponentId::new)
             .zip(order.iter().filter_map(|index| self.slots.get(*index)));
         let releases = slots.clone().filter_map(|(id, slot)| {
-            let inputs = slot.definitions.release.clone()?;
+            let inputs = slot.release.inputs.clone()?;
             Some(((self.entrypoint.path.clone(), id), inputs))
         });
         self.workspace.release_log().extend(releases);
@@ -99,6 +98,7 @@ impl Walk<'_> {
                 source: key.and_then(|key| sources.address(&slot.flux_cluster, &key)),
                 node: slot.node.clone(),
                 reads: slot.reads.clone(),
+                has_digests: slot.release.has_digests,
             }
         });
         let files = files.collect();
@@ -317,47 +317,6 @@ impl Walk<'_> {
     }
 }
 
-/// Removes the namespace from chart objects whose CRD is cluster-scoped.
-fn clear_cluster_scoped_namespaces(components: &mut [Component]) {
-    let mut kinds: FxHashSet<(EcoString, EcoString, EcoString)> = FxHashSet::default();
-    for component in components.iter() {
-        let definitions = component.objects().iter().filter(|object| {
-            object.identity.kind == "CustomResourceDefinition"
-                && object.node.str_at(&["spec", "scope"]) == Some("Cluster")
-        });
-        for object in definitions {
-            if let Some(definition) = Crd::read(&object.node) {
-                let cluster = component.cluster.clone();
-                kinds.insert((cluster, definition.group, definition.kind));
-            }
-        }
-    }
-    for component in components {
-        let cluster = component.cluster.clone();
-        let (State::Rendered(objects) | State::Partial(objects, _) | State::Failed(objects)) =
-            &mut component.state
-        else {
-            continue;
-        };
-        for object in &mut objects.objects {
-            let identity = &object.identity;
-            let namespaced_by_chart = object.template.is_some() && !identity.namespace.is_empty();
-            let kind = || {
-                let (group, kind) = (identity.group.clone(), identity.kind.clone());
-                (cluster.clone(), group, kind)
-            };
-            if !namespaced_by_chart || !kinds.contains(&kind()) {
-                continue;
-            }
-            let object = Arc::make_mut(object);
-            object.identity.namespace = EcoString::new();
-            if let Some(metadata) = Arc::make_mut(&mut object.node).get_mut("metadata") {
-                metadata.remove("namespace");
-            }
-        }
-    }
-}
-
 fn is_rendered(components: &[Component], identity: &Identity) -> bool {
     components
         .iter()
@@ -388,7 +347,7 @@ fn component(slot: &Slot, new_index: &[Option<usize>], sources: &mut SourceTable
     }
     let mut spec = slot.spec.clone();
     if let Spec::HelmRelease(spec) = &mut spec {
-        spec.hook_events.clone_from(&slot.definitions.hook_events);
+        spec.hook_events.clone_from(&slot.release.hook_events);
     }
     Component {
         key: slot.key.clone(),

@@ -166,7 +166,7 @@ impl<'a> Walk<'a> {
         if let Some(stand_ins) = self.stand_ins {
             for index in planned {
                 if let Some(slot) = self.slots.get_mut(index) {
-                    stand_ins.apply(&self.entrypoint.path, slot);
+                    stand_ins.apply(&self.entrypoint.path, slot, &workspace.summaries);
                 }
             }
         }

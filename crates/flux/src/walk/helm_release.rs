@@ -14,7 +14,8 @@ use crate::chart::{ChartLocation, ChartRequest, LazyChart, LoadError};
 use crate::compose::effects::Inputs;
 use crate::compose::{self, Release, RenderError, Request, chart_span};
 use crate::engine::{ComposedRelease, Engine};
-use crate::extract::{Definitions, extract};
+use crate::extract::extract;
+use crate::mirror::FailedRequest;
 use crate::usage::Usage;
 use crate::values::ValuesSource;
 use crate::walk::build::{JobResult, state};
@@ -49,11 +50,24 @@ impl ReleaseInputs {
     }
 }
 
+/// What the render of a release yields besides its objects.
+#[derive(Default)]
+pub(crate) struct ReleaseState {
+    /// The events of the chart's hooks.
+    pub hook_events: Vec<EcoString>,
+    /// Whether digests replace the values of the Secrets, because the build was stored.
+    pub has_digests: bool,
+    /// The inputs, if the chart is available.
+    pub inputs: Option<Arc<Inputs>>,
+    /// The failed request, if it is not.
+    pub unfetched: Option<Box<FailedRequest>>,
+}
+
 /// Renders the release, or reuses an earlier result.
 pub(crate) fn build(
     workspace: &Workspace<'_>,
     key: &ComponentKey,
-    object: &Node,
+    object: &Arc<Node>,
     spec: &HelmReleaseSpec,
     inputs: &ReleaseInputs,
 ) -> JobResult {
@@ -92,7 +106,7 @@ pub(crate) fn build(
     });
     let own = chart.ok().map(|(chart, request)| Inputs {
         key: key.clone(),
-        object: object.clone(),
+        object: Node::clone(object),
         spec: spec.clone(),
         request,
         chart,
@@ -132,12 +146,12 @@ pub(crate) fn build(
         }
     }
     JobResult {
-        definitions: Definitions {
+        definitions: extract(&release.objects, &workspace.summaries),
+        release: ReleaseState {
             hook_events: release.hook_events,
             has_digests,
-            release: own.map(Arc::new),
+            inputs: own.map(Arc::new),
             unfetched,
-            ..extract(&release.objects)
         },
         state: state(release.outcome, release.objects),
         problems: release.problems,
@@ -150,7 +164,7 @@ pub(crate) fn build(
 fn render(
     workspace: &Workspace<'_>,
     key: &ComponentKey,
-    (object, spec): (&Node, &HelmReleaseSpec),
+    (object, spec): (&Arc<Node>, &HelmReleaseSpec),
     inputs: &ReleaseInputs,
     chart: &LazyChart,
 ) -> Result<Rendered, LoadError> {
@@ -194,7 +208,10 @@ fn render(
         chart,
         capabilities: &inputs.capabilities,
         helm3: inputs.helm3,
-        needs_secret_values: inputs.needs_secret_values,
+        needs_secret_values: inputs.needs_secret_values
+            || workspace
+                .compared_secrets
+                .is_some_and(|all| all.contains(key)),
     };
     cached.release(&request, run)
 }

@@ -21,6 +21,7 @@ mod possible_versions;
 mod prerequisites;
 mod resource_set;
 mod root;
+mod scope;
 mod secret_values;
 mod source_facts;
 mod stand_ins;
@@ -30,10 +31,11 @@ mod unfetched;
 mod versions;
 mod waiting;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ecow::EcoString;
-use model::{RenderedEntrypoint, Repository};
+use model::{ComponentKey, RenderedEntrypoint, Repository};
 use rayon::prelude::*;
 use vfs::Tree;
 use yaml::SourceMap;
@@ -122,6 +124,8 @@ pub struct Extras<'a> {
     pub builds_inactive: bool,
     /// The objects of components that cannot be built.
     pub stand_ins: Option<&'a StandIns>,
+    /// The releases that need the values of their Secrets, even if these are optional.
+    pub compared_secrets: &'a BTreeSet<ComponentKey>,
     /// Whether other jobs render the remaining entrypoints.
     pub is_shard: bool,
     /// Whether a root's manifest declares it even if it looks like a template or an add-on.
@@ -152,6 +156,7 @@ pub fn render_with_charts(
     workspace.entrypoint_settings = extras.entrypoints;
     workspace.controller_args = controller_args;
     workspace.builds_inactive = extras.builds_inactive;
+    workspace.compared_secrets = Some(extras.compared_secrets);
     workspace.is_shard = extras.is_shard;
     workspace.is_comparison = extras.is_comparison;
     workspace.is_cancelled = extras.is_cancelled;
@@ -210,7 +215,15 @@ fn render_workspace(
         .flatten()
         .flat_map(BuildInputs::origins)
         .collect();
-    evidence::record(&tree, &source_map, &reached, settings.partial, &mut worlds);
+    let (partial, summaries) = (settings.partial, &workspace.summaries);
+    evidence::record(
+        &tree,
+        &source_map,
+        &reached,
+        partial,
+        summaries,
+        &mut worlds,
+    );
     if let (Ok(documents), false) = (workspace.repository(), settings.partial) {
         let build_inputs: Vec<BuildInputs> = build_inputs.into_iter().flatten().collect();
         unreached::record(&documents, &build_inputs, &mut worlds);

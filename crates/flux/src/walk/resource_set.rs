@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use yaml::{Node, SourceMap};
+use yaml::Node;
 
 use crate::apis::ApiQueries;
 use crate::extract::extract;
@@ -11,7 +11,9 @@ use crate::usage::Usage;
 use crate::walk::build::{JobResult, state};
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::reachable;
+use crate::walk::helm_release::ReleaseState;
 use crate::walk::plan::{ComponentInputs, Plan};
+use crate::workspace::Workspace;
 
 impl Slot {
     /// Resolves a ResourceSet's input providers. Also returns whether one is missing.
@@ -39,10 +41,15 @@ impl Slot {
 }
 
 /// Renders the ResourceSet `object`.
-pub(super) fn build(object: &Node, providers: &[Arc<Node>], source_map: &SourceMap) -> JobResult {
-    let generated = render(object, providers, source_map);
+pub(super) fn build(
+    object: &Node,
+    providers: &[Arc<Node>],
+    workspace: &Workspace<'_>,
+) -> JobResult {
+    let generated = render(object, providers, &workspace.source_map);
     JobResult {
-        definitions: extract(&generated.objects),
+        definitions: extract(&generated.objects, &workspace.summaries),
+        release: ReleaseState::default(),
         state: state(generated.outcome, generated.objects),
         problems: generated.problems,
         api_queries: ApiQueries::default(),

@@ -14,7 +14,7 @@ use crate::walk::fixpoint::{Walk, reachable};
 impl Walk<'_> {
     /// Replaces the digests in the Secrets that are read. Returns whether there were any.
     pub(super) fn restore_secret_values(&mut self) -> bool {
-        if !reachable(&self.slots).any(|slot| slot.definitions.has_digests) {
+        if !reachable(&self.slots).any(|slot| slot.release.has_digests) {
             return false;
         }
         let needed = needed_names(&self.slots);
@@ -25,7 +25,7 @@ impl Walk<'_> {
             })
         };
         let jobs: Vec<_> = (self.slots.iter().enumerate())
-            .filter(|(_, slot)| slot.reachable && slot.definitions.has_digests && is_needed(slot))
+            .filter(|(_, slot)| slot.reachable && slot.release.has_digests && is_needed(slot))
             .filter_map(|(index, slot)| Some((index, slot.job_with_secret_values()?)))
             .collect();
         let workspace = self.workspace;

@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use ecow::EcoString;
+use model::internal::Summaries;
 use model::{Component, ComponentKey, Object, Rendered, State};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Span;
 
-use crate::extract::{Definitions, extract};
+use crate::extract::extract;
 use crate::walk::component::Slot;
+use crate::walk::helm_release::ReleaseState;
 
 /// The stand-ins of components, by entrypoint, cluster and key.
 ///
@@ -70,13 +72,13 @@ impl StandIns {
     }
 
     /// Completes or replaces the latest result of a component.
-    pub(super) fn apply(&self, entrypoint: &EcoString, slot: &mut Slot) {
+    pub(super) fn apply(&self, entrypoint: &EcoString, slot: &mut Slot, summaries: &Summaries) {
         let id = (
             entrypoint.clone(),
             slot.flux_cluster.clone(),
             slot.key.clone(),
         );
-        let mut unfetched = slot.definitions.unfetched.clone();
+        let mut unfetched = slot.release.unfetched.clone();
         let state = match (self.0.get(&id), &slot.state) {
             _ if slot.skip_reason().is_some() => return,
             (Some(StandIn::Unavailable(others)), State::Opaque(reason)) => {
@@ -100,11 +102,12 @@ impl StandIns {
             _ => return,
         };
         if let State::Rendered(all) | State::Partial(all, _) = &state {
-            slot.definitions = Arc::new(Definitions {
-                release: slot.definitions.release.clone(),
+            slot.definitions = extract(&all.objects, summaries);
+            slot.release = ReleaseState {
+                inputs: slot.release.inputs.take(),
                 unfetched,
-                ..extract(&all.objects)
-            });
+                ..ReleaseState::default()
+            };
         }
         slot.state = state;
     }

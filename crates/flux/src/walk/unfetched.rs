@@ -104,7 +104,7 @@ fn of_remote_bases(slot: &Slot, sources: &SourceTable<'_>) -> Vec<Request> {
 }
 
 fn of_chart(slot: &Slot, sources: &SourceTable<'_>) -> Option<Request> {
-    let failed = FailedRequest::clone(slot.definitions.unfetched.as_ref()?);
+    let failed = FailedRequest::clone(slot.release.unfetched.as_ref()?);
     let address = canonical_url(&failed.url);
     let serves = |source: &SourceDefinition| {
         let url = source.url.as_deref().map(index_key);
@@ -146,7 +146,7 @@ fn of_artifact(slot: &Slot, sources: &mut SourceTable<'_>) -> Option<Request> {
     let (cluster, key) = (&slot.flux_cluster, SourceKey::from(slot.spec.source()?));
     let all = definitions(slot, sources);
     if slot.key.kind.installs_chart() {
-        if slot.skip_reason().is_some() || slot.definitions.release.is_some() {
+        if slot.skip_reason().is_some() || slot.release.inputs.is_some() {
             return None;
         }
         // A chart in a repository or registry is not opened as a tree.
@@ -189,10 +189,10 @@ pub(super) fn remotes(
     behind: &[SourceKey],
     sources: &SourceTable<'_>,
 ) -> Vec<EcoString> {
-    let release = slot.definitions.release.as_ref();
+    let release = slot.release.inputs.as_ref();
     match (
         release.map(|it| &it.request.location),
-        &slot.definitions.unfetched,
+        &slot.release.unfetched,
     ) {
         (_, Some(failed)) => return vec![canonical_url(&failed.url)],
         (Some(ChartLocation::Repository { url, chart, .. }), _) if url.starts_with("oci://") => {

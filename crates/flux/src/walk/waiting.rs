@@ -33,10 +33,7 @@ impl Walk<'_> {
         }
         let (mut waiting, mut values) = (FxHashMap::from_iter(waiting), self.values());
         // Only a round restores the values of stored Secrets.
-        while !built
-            .iter()
-            .any(|it| self.slots[*it].definitions.has_digests)
-        {
+        while !built.iter().any(|it| self.slots[*it].release.has_digests) {
             let mut woken = Vec::new();
             for slot in built.iter().map(|index| &self.slots[*index]) {
                 for provider in &slot.definitions.values {

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use catalog::internal::Catalog;
 use config::Config;
+use model::internal::{Summaries, Summary};
 use model::{Durations, RenderedEntrypoint};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
@@ -15,13 +16,13 @@ use validation::Validation;
 use crate::build::base::History;
 use crate::build::contracts::Contracts;
 use crate::build::controllers::Controllers;
-
+use crate::build::effects::{self, BuildEffects};
 use crate::build::events::{self, GraphOptions};
 use crate::build::exports::Exports;
 use crate::build::imports;
 use crate::build::linked::{Linked, rank};
-use crate::build::links::Links;
 use crate::build::preexisting::Preexisting;
+use crate::build::surroundings::Surroundings;
 use crate::build::unrendered::has_unknown_objects;
 use crate::build::waits::suspended_sources;
 use crate::types::{Event, Import, Inventory, Reason, Stages, object_id};
@@ -31,6 +32,25 @@ use crate::types::{Event, Import, Inventory, Reason, Stages, object_id};
 pub struct Options<'a> {
     /// Reconciliation times measured in a cluster.
     pub durations: Option<&'a Durations>,
+}
+
+/// Validates the objects of an entrypoint.
+pub type Validate<'a> = Box<dyn FnOnce() -> Validation + Send + 'a>;
+
+/// All inputs of a graph.
+pub struct Inputs<'a, 'b> {
+    /// The rendered entrypoint.
+    pub entrypoint: &'a RenderedEntrypoint,
+    /// The user's configuration.
+    pub config: &'a Config,
+    /// The optional inputs.
+    pub options: Options<'a>,
+    /// The catalog, with the entries of the repository.
+    pub catalog: &'b Catalog,
+    /// What earlier graphs have derived from the same builds.
+    pub summaries: &'b Summaries,
+    /// What the cluster has applied before.
+    pub history: History<'b, 'b>,
 }
 
 impl<'a> Linked<'a> {
@@ -51,21 +71,20 @@ impl<'a> Linked<'a> {
         options: Options<'a>,
         validation: Validation,
     ) -> Self {
-        Self::after(
-            (world, config, Catalog::built_in()),
+        let inputs = Inputs {
+            entrypoint: world,
+            config,
             options,
-            || validation,
-            History::Unknown,
-        )
+            catalog: Catalog::built_in(),
+            summaries: &Summaries::default(),
+            history: History::Unknown,
+        };
+        Self::from_inputs(&inputs, Box::new(|| validation))
     }
 
-    /// Builds the dependency graph for a cluster with a history.
-    pub(crate) fn after(
-        (world, config, catalog): (&'a RenderedEntrypoint, &'a Config, &Catalog),
-        options: Options<'a>,
-        validate: impl FnOnce() -> Validation + Send,
-        history: History<'_, '_>,
-    ) -> Self {
+    /// Builds the dependency graph. `validate` runs beside the first steps.
+    pub(crate) fn from_inputs(inputs: &Inputs<'a, '_>, validate: Validate<'_>) -> Self {
+        let (world, config, history) = (inputs.entrypoint, inputs.config, inputs.history);
         let base = history.base();
         let components = world.components.iter().enumerate();
         let ranked = if world.standalone {
@@ -75,17 +94,23 @@ impl<'a> Linked<'a> {
         };
         let contracts = Contracts::bind(world);
         let values = model::internal::all_effective_values(world);
-        let catalog = catalog.with_producers(&config.producers);
+        let catalog = inputs.catalog.with_producers(&config.producers);
         let listed = catalog.clone();
-        let ((exports, found), (validation, (is_incomplete, inventory, stages, given))) =
+        // A repository's own entries share one budget per graph, so their results cannot be kept.
+        let summaries = if catalog.is_built_in() {
+            inputs.summaries.of_entrypoint(world)
+        } else {
+            Summaries::default().of_entrypoint(world)
+        };
+        let ((exports, effects, found), (validation, (is_incomplete, inventory, stages, given))) =
             rayon::join(
-                || exports_and_imports(world, &values, &ranked, &contracts, catalog),
+                || exports_and_imports(world, &values, &ranked, &contracts, catalog, &summaries),
                 || {
                     rayon::join(validate, || {
                         let components = world.components.iter();
                         (
                             components.clone().map(has_unknown_objects).collect(),
-                            Inventory::new(world, &ranked),
+                            Inventory::new(world, &ranked, &summaries),
                             components.map(|it| Stages::of(world, it)).collect(),
                             Preexisting::of(world, config, listed),
                         )
@@ -117,14 +142,20 @@ impl<'a> Linked<'a> {
             world,
             config,
             exports,
+            resolutions: imports.iter().map(|_| OnceLock::new()).collect(),
             imports,
+            summaries,
+            effects,
             given,
             validation,
             graph: Graph::new(),
             firing: Graph::<Event, Reason>::new().fire(),
             deadlocks: Vec::new(),
             controllers: Controllers::of(world, config),
-            durations: options.durations.filter(|durations| !durations.is_empty()),
+            durations: inputs
+                .options
+                .durations
+                .filter(|durations| !durations.is_empty()),
             contracts,
             by_key,
             ranked,
@@ -194,25 +225,25 @@ fn exports_and_imports(
     ranked: &[usize],
     contracts: &Contracts<'_>,
     catalog: Catalog,
-) -> (Exports, Vec<imports::Found>) {
-    let mut exports = Exports::of(world, ranked, catalog);
-    contracts.export(world, &mut exports);
-    let found = (ranked.par_iter())
-        .filter_map(|at| Some((*at, world.components.get(*at)?)))
-        .map(|(at, component)| {
-            let exports = &exports;
-            let links = Links {
-                world,
-                exports,
-                component,
-                values: values[at].as_ref(),
-            };
-            let mut found = imports::of(at, links);
-            (found.imports).extend(contracts.imports(at, component, exports));
-            found
-        })
+    summaries: &[Arc<Summary>],
+) -> (Exports, Vec<BuildEffects>, Vec<imports::Found>) {
+    let effects: Vec<_> = summaries
+        .par_iter()
+        .map(|summary| effects::of(summary, &catalog))
         .collect();
-    (exports, found)
+    let mut exports = Exports::of(world, ranked, catalog, summaries, &effects);
+    contracts.export(world, &mut exports);
+    let of_component = |&at: &usize| {
+        let (component, values) = (&world.components[at], values[at].as_ref());
+        let surroundings = Surroundings::new(world, &exports, at, values);
+        let mut found = imports::of(at, component, values, &surroundings, &summaries[at]);
+        found
+            .imports
+            .extend(contracts.imports(at, component, &exports));
+        found
+    };
+    let found = ranked.par_iter().map(of_component).collect();
+    (exports, effects, found)
 }
 
 /// Returns the component indices sorted by key, roots first.

@@ -6,20 +6,17 @@ use catalog::internal::Catalog;
 use catalog::{Created, Namespaces};
 use ecow::EcoString;
 use kubeapi::{Crd, Scope};
+use model::internal::Summary;
 use model::{Component, Object, ObjectId, RenderedEntrypoint};
-use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::build::effects::{BuildEffects, Effects};
 use crate::build::namespaces::NamespaceLabels;
 use crate::build::rbac::Permissions;
 use crate::types::{
     ClusterResourceRef, CrdExport, Export, KindKey, NameKey, Phase, ProducedBy, ResourceRef,
-    apply_policy, by_identity, core_object, field_span, health_targets, is_early, object_id,
-    object_span, resource,
+    core_object, field_span, health_targets, is_early, object_id, object_span,
 };
-
-/// The objects that an object creates, and those to which it adds keys.
-type Effects = (Vec<Created>, Vec<Created>);
 
 /// A copy in every namespace that a pattern allows.
 #[derive(Clone, Debug)]
@@ -66,25 +63,30 @@ pub struct Exports {
 
 impl Exports {
     /// Collects the exports of all components in `ranked` order.
-    pub(crate) fn of(world: &RenderedEntrypoint, ranked: &[usize], catalog: Catalog) -> Exports {
+    pub(crate) fn of(
+        world: &RenderedEntrypoint,
+        ranked: &[usize],
+        catalog: Catalog,
+        summaries: &[Arc<Summary>],
+        effects: &[BuildEffects],
+    ) -> Exports {
         let mut exports = Exports {
             catalog,
             ..Exports::default()
         };
-        let namespaces = NamespaceLabels::of(world);
-        let effects = |object: &Arc<Object>| {
-            let (catalog, object) = (&exports.catalog, resource(object));
-            (catalog.creates(object), catalog.merges(object))
-        };
-        let effects: Vec<Vec<Effects>> = (world.components.par_iter())
-            .map(|component| component.objects().iter().map(effects).collect())
-            .collect();
-        for at in ranked {
-            if let Some(component) = world.components.get(*at) {
-                exports.add_component(*at, component, &effects[*at], &namespaces);
-            }
-        }
-        exports.permissions = Permissions::of(world, ranked);
+        let objects = effects.iter().map(|build| build.len()).sum();
+        exports.by_resource.reserve(objects);
+        let ((), permissions) = rayon::join(
+            || {
+                let namespaces = NamespaceLabels::of(world);
+                for at in ranked.iter().copied() {
+                    let component = &world.components[at];
+                    exports.add_component(at, component, &summaries[at], &effects[at], &namespaces);
+                }
+            },
+            || Permissions::of(world, ranked),
+        );
+        exports.permissions = permissions;
         exports.find_controllers(world);
         exports.find_checked(world);
         exports
@@ -104,17 +106,14 @@ impl Exports {
 
     /// Records the controller workloads of the kinds that create other resources.
     fn find_controllers(&mut self, world: &RenderedEntrypoint) {
-        for (at, component) in world.components.iter().enumerate() {
-            for (position, object) in component.objects().iter().enumerate() {
-                let identity = &object.identity;
-                let key = KindKey::new(&component.cluster, &identity.group, &identity.kind);
-                if self.creators.contains(&object_id(at, position))
-                    && !self.controllers.contains_key(&key)
-                {
-                    let found = self.controllers_of(&key);
-                    self.controlling.extend(found.iter().filter_map(Export::id));
-                    self.controllers.insert(key, found);
-                }
+        for id in self.creators.clone() {
+            let component = &world.components[id.component().index()];
+            let identity = &component.objects()[id.index()].identity;
+            let key = KindKey::new(&component.cluster, &identity.group, &identity.kind);
+            if !self.controllers.contains_key(&key) {
+                let found = self.controllers_of(&key);
+                self.controlling.extend(found.iter().filter_map(Export::id));
+                self.controllers.insert(key, found);
             }
         }
     }
@@ -176,19 +175,14 @@ impl Exports {
         &mut self,
         at: usize,
         component: &Component,
+        summary: &Summary,
         effects: &[Effects],
         namespaces: &NamespaceLabels,
     ) {
-        for (position, object) in by_identity(component) {
-            if apply_policy(object).applied {
-                self.add_effects(
-                    object_id(at, position),
-                    component,
-                    &effects[position],
-                    namespaces,
-                );
-                self.add_object(at, component, position, object);
-            }
+        for (position, object) in summary.applied() {
+            let id = object_id(at, position);
+            self.add_effects(id, component, &effects[position], namespaces);
+            self.add_object(at, component, position, object);
         }
         if component.creates_namespace()
             && let Some(namespace) = component.target_namespace()
@@ -213,7 +207,8 @@ impl Exports {
         let cluster = &component.cluster;
         let identity = &object.identity;
         let item = ResourceRef::of(identity);
-        let crd = Crd::read(&object.node);
+        let is_crd = identity.kind == "CustomResourceDefinition";
+        let crd = is_crd.then(|| Crd::read(&object.node)).flatten();
         // kustomize-controller applies CRDs and namespaces, then classes, in separate stages.
         // Helm applies all templates in one step, after `crds/` and pre-install hooks.
         let is_class = identity.kind.ends_with("Class") && kubeapi::is_builtin(&identity.group);
@@ -265,7 +260,9 @@ impl Exports {
         &mut self,
         id: ObjectId,
         component: &Component,
-        (created, merged): &Effects,
+        Effects {
+            created, merged, ..
+        }: &Effects,
         namespaces: &NamespaceLabels,
     ) {
         let (cluster, identity) = (

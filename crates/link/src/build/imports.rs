@@ -4,16 +4,16 @@ use catalog::internal::{Link, Target, pod_references};
 use catalog::{SOURCE_GROUP, Usage, named, pods};
 use ecow::EcoString;
 use kubeapi::Scope;
+use model::internal::Summary;
 use model::{Component, ComponentKey, Object, Reference, SubstituteSource};
 use rustc_hash::{FxHashMap, FxHashSet};
-use yaml::Span;
+use yaml::{Node, Span};
 
-use crate::build::exports::Exports;
 use crate::build::links::{self, Links, Mention};
+use crate::build::surroundings::{Question, Record, Surroundings};
 use crate::types::{
-    Cause, ClusterResourceRef, Declared, Import, Phase, ResourceRef, apply_policy, by_identity,
-    core_object, field_span, health_item, is_custom, is_late, is_typo, object_id, object_span,
-    resource, waits_for,
+    Cause, ClusterResourceRef, Declared, Import, Phase, ResourceRef, by_identity, core_object,
+    field_span, health_item, is_custom, is_late, object_span, resource,
 };
 
 /// The references of a component.
@@ -25,55 +25,79 @@ pub(crate) struct Found {
     pub mentions: Vec<Mention>,
 }
 
-/// Collects the imports of a component, starting with those of its Flux object.
-pub(crate) fn of(at: usize, links: Links<'_>) -> Found {
-    let component = links.component;
-    let mut imports = Imports {
-        at,
+/// The references of a build's objects. Their component index is not meaningful.
+struct OfObjects {
+    found: Found,
+    record: Record,
+}
+
+/// Collects the imports of a component, starting with those of its Flux object. The summary must
+/// have been used with no other catalog.
+pub(crate) fn of(
+    at: usize,
+    component: &Component,
+    values: Option<&Node>,
+    surroundings: &Surroundings<'_>,
+    summary: &Summary,
+) -> Found {
+    let of_objects = summary.part_if(
+        |known: &OfObjects| surroundings.agree_with(&known.record),
+        |_| {
+            let mut imports = Imports::new(at, surroundings);
+            imports.objects(summary);
+            OfObjects {
+                found: imports.found,
+                record: surroundings.take_record(),
+            }
+        },
+    );
+    let mut own = SpecImports {
         component,
-        exports: links.exports,
-        links,
-        list: Vec::new(),
-        declared: Vec::new(),
-        mentions: Vec::new(),
-        seen: FxHashMap::default(),
+        imports: Imports::new(at, surroundings),
     };
-    imports.depends_on();
-    imports.resource_set();
-    imports.flux_object();
-    imports.unrendered_values();
-    for (position, object) in by_identity(component) {
-        if apply_policy(object).applied {
-            let declared = links.of(object);
-            let prerequisites = links.prerequisites((object_id(at, position), object), &declared);
-            imports.object(position, object, &prerequisites);
-            imports.object_prerequisites(position, object, prerequisites);
-            imports.references(position, object, &declared);
-        }
-    }
-    Found {
-        imports: imports.list,
-        declared: imports.declared,
-        mentions: imports.mentions,
-    }
+    own.depends_on();
+    own.resource_set();
+    own.flux_object();
+    own.unrendered_values(values);
+
+    let (mut found, more) = (own.imports.found, &of_objects.found);
+    let offset = found.imports.len();
+    let declared = more.declared.iter().cloned();
+    found
+        .declared
+        .extend(declared.map(|(index, it)| (offset + index, it)));
+    let imports = more.imports.iter().cloned();
+    found.imports.extend(imports.map(|it| Import {
+        component: at,
+        ..it
+    }));
+    let mentions = more.mentions.iter().cloned();
+    found.mentions.extend(mentions.map(|it| Mention {
+        component: at,
+        ..it
+    }));
+    found
 }
 
 /// A resource without which an object cannot be reconciled.
 type Prerequisite = (Cause, ResourceRef, Span);
 
+/// Reads objects. It has no access to their component, so that all it learns is recorded.
 struct Imports<'a> {
     at: usize,
-    component: &'a Component,
-    exports: &'a Exports,
     links: Links<'a>,
-    list: Vec<Import>,
-    declared: Vec<(usize, Declared)>,
-    mentions: Vec<Mention>,
-    /// Indices into `list`, so that objects with the same requirement share one import.
+    found: Found,
+    /// Indices into the imports, so that objects with the same requirement share one.
     seen: FxHashMap<(Cause, Phase, ResourceRef), usize>,
 }
 
-impl Imports<'_> {
+/// Reads the Flux object of a component.
+struct SpecImports<'a> {
+    component: &'a Component,
+    imports: Imports<'a>,
+}
+
+impl SpecImports<'_> {
     fn depends_on(&mut self) {
         for dependency in self.component.spec.depends_on() {
             let key = ComponentKey {
@@ -107,7 +131,7 @@ impl Imports<'_> {
         let target = &dependency.reference;
         let (group, _) =
             kubeapi::split_api_version(target.api_version.as_deref().unwrap_or_default());
-        let resource_ref = self.in_target_cluster(health_item(group, target));
+        let resource_ref = self.imports.in_target_cluster(health_item(group, target));
         // The bootstrap installs Flux and its CRDs.
         if target.kind == "FluxInstance"
             || resource_ref
@@ -118,16 +142,20 @@ impl Imports<'_> {
             return;
         }
         // A controller may create an object that has no manifest, as with a health check.
-        let is_rendered = !self.exports.producers(&resource_ref).is_empty();
+        let is_rendered = self
+            .imports
+            .confirm(Question::IsProduced(resource_ref.item.clone()));
         let cause = match kubeapi::is_flux(group) || (is_rendered && !dependency.ready) {
             true => Cause::DependsOn {
                 ready_expr: !dependency.ready,
             },
             false => Cause::HealthCheck,
         };
-        let mut import = self.import(cause, resource_ref, Phase::Start, target.span);
+        let mut import = self
+            .imports
+            .import(cause, resource_ref, Phase::Start, target.span);
         import.reference = Some(target.clone());
-        self.push(import);
+        self.imports.push(import);
     }
 
     fn flux_object(&mut self) {
@@ -179,9 +207,13 @@ impl Imports<'_> {
     }
 
     fn release_namespace(&mut self, namespace: EcoString, span: Span) {
-        let resource_ref = self.in_target_cluster(ResourceRef::Namespace(namespace));
-        let import = self.import(Cause::TargetNamespace, resource_ref, Phase::Applied, span);
-        self.push(import);
+        let resource_ref = self
+            .imports
+            .in_target_cluster(ResourceRef::Namespace(namespace));
+        let import =
+            self.imports
+                .import(Cause::TargetNamespace, resource_ref, Phase::Applied, span);
+        self.imports.push(import);
     }
 
     /// Imports the Secret that verifies the chart's signature, from the source's namespace.
@@ -202,12 +234,88 @@ impl Imports<'_> {
     fn account(&mut self, account: &Reference) {
         self.reference(Cause::ServiceAccount, "", account);
         let cluster = self.component.cluster.clone();
-        if let Some(import) = self.list.last_mut() {
+        if let Some(import) = self.imports.found.imports.last_mut() {
             import.place.cluster = cluster;
         }
     }
 
-    /// Creates an import of the Flux object.
+    /// Imports a resource that is required to start, from the cluster of the Flux object.
+    fn require_to_start(&mut self, cause: Cause, item: ResourceRef, span: Span) {
+        let resource_ref = ClusterResourceRef::new(&self.component.home, item);
+        let import = self.imports.import(cause, resource_ref, Phase::Start, span);
+        self.imports.push(import);
+    }
+
+    fn reference(&mut self, cause: Cause, group: &str, reference: &Reference) {
+        self.require_to_start(
+            cause,
+            ResourceRef::referenced(group, reference),
+            reference.span,
+        );
+        if let Some(import) = self.imports.found.imports.last_mut() {
+            import.reference = Some(reference.clone());
+        }
+    }
+
+    fn optional(&mut self, cause: Cause, source: &SubstituteSource) {
+        self.reference(cause, "", &source.reference);
+        if let Some(import) = self.imports.found.imports.last_mut() {
+            import.optional = source.optional;
+        }
+    }
+
+    fn health_check(&mut self, target: &Reference) {
+        let group = target
+            .api_version
+            .as_deref()
+            .map_or("", |version| kubeapi::split_api_version(version).0);
+        let resource_ref = self.imports.in_target_cluster(health_item(group, target));
+        let mut import =
+            self.imports
+                .import(Cause::HealthCheck, resource_ref, Phase::Ready, target.span);
+        import.reference = Some(target.clone());
+        self.imports.push(import);
+    }
+
+    /// Reads the names in the values of a release whose chart cannot show how it uses them.
+    fn unrendered_values(&mut self, values: Option<&Node>) {
+        let component = self.component;
+        if !component.is_rendered()
+            && let Some(object) = &component.object
+            && let (Some(values), Some(namespace)) = (values, component.default_namespace())
+        {
+            for target in self.imports.links.suggested(object, values, namespace) {
+                self.imports.mention(None, &target);
+            }
+        }
+    }
+}
+
+impl<'a> Imports<'a> {
+    fn new(at: usize, surroundings: &'a Surroundings<'a>) -> Self {
+        Imports {
+            at,
+            links: Links { surroundings },
+            found: Found::default(),
+            seen: FxHashMap::default(),
+        }
+    }
+
+    fn confirm(&self, question: Question) -> bool {
+        self.links.surroundings.confirm(question)
+    }
+
+    fn objects(&mut self, summary: &'a Summary) {
+        for (position, object) in summary.applied() {
+            let declared = self.links.of(object);
+            let prerequisites = self.links.prerequisites(position, object, &declared);
+            self.object(position, object, &prerequisites);
+            self.object_prerequisites(position, object, prerequisites);
+            self.references(position, object, &declared);
+        }
+    }
+
+    /// Creates an import that no object requires yet.
     fn import(
         &self,
         cause: Cause,
@@ -229,68 +337,22 @@ impl Imports<'_> {
         }
     }
 
-    /// Imports a resource that is required to start, from the cluster of the Flux object.
-    fn require_to_start(&mut self, cause: Cause, item: ResourceRef, span: Span) {
-        let resource_ref = ClusterResourceRef::new(&self.component.home, item);
-        let import = self.import(cause, resource_ref, Phase::Start, span);
-        self.push(import);
-    }
-
-    fn reference(&mut self, cause: Cause, group: &str, reference: &Reference) {
-        self.require_to_start(
-            cause,
-            ResourceRef::referenced(group, reference),
-            reference.span,
-        );
-        if let Some(import) = self.list.last_mut() {
-            import.reference = Some(reference.clone());
-        }
-    }
-
-    fn optional(&mut self, cause: Cause, source: &SubstituteSource) {
-        self.reference(cause, "", &source.reference);
-        if let Some(import) = self.list.last_mut() {
-            import.optional = source.optional;
-        }
-    }
-
-    fn health_check(&mut self, target: &Reference) {
-        let group = target
-            .api_version
-            .as_deref()
-            .map_or("", |version| kubeapi::split_api_version(version).0);
-        let resource_ref = self.in_target_cluster(health_item(group, target));
-        let mut import = self.import(Cause::HealthCheck, resource_ref, Phase::Ready, target.span);
-        import.reference = Some(target.clone());
-        self.push(import);
-    }
-
     fn object(&mut self, position: usize, object: &Object, prerequisites: &[Prerequisite]) {
         let identity = &object.identity;
         // An earlier step may install what a later one requires.
-        let has_steps = self
-            .component
-            .resource_set()
-            .is_some_and(|spec| spec.has_steps);
-        let applied = match is_late(object) || has_steps {
-            true => Phase::Ready,
-            false => Phase::Applied,
+        let applied = if is_late(object) || self.confirm(Question::HasSteps) {
+            Phase::Ready
+        } else {
+            Phase::Applied
         };
-        let scope = self
-            .exports
-            .scope(&self.component.cluster, &identity.group, &identity.kind);
+        let surroundings = self.links.surroundings;
+        let scope = surroundings.scope(&identity.group, &identity.kind);
         // The namespace of a cluster-scoped object is ignored. With an unknown scope, only a typo
         // is evident.
         let item = ResourceRef::Namespace(identity.namespace.clone());
         let is_misspelt = || {
-            let created = || self.exports.namespaces(&self.component.cluster);
-            (self
-                .exports
-                .producers(&self.in_target_cluster(item.clone())))
-            .is_empty()
-                && created()
-                    .iter()
-                    .any(|name| is_typo(name, &identity.namespace))
+            !self.confirm(Question::IsProduced(item.clone()))
+                && self.confirm(Question::ResemblesNamespace(identity.namespace.clone()))
         };
         if !identity.namespace.is_empty()
             && scope.map_or_else(is_misspelt, |it| it == Scope::Namespaced)
@@ -322,8 +384,11 @@ impl Imports<'_> {
                 self.require(position, Cause::PodAccount, Phase::Applied, item, span);
             }
         }
-        if waits_for(self.component, object) {
-            if (self.exports.catalog).is_unhealthy_until_reconciled(resource(object)) {
+        if self.confirm(Question::WaitsFor(position)) {
+            if surroundings
+                .catalog()
+                .is_unhealthy_until_reconciled(resource(object))
+            {
                 for (cause, item, span) in prerequisites.iter().cloned() {
                     self.require(position, cause, Phase::Ready, item, span);
                 }
@@ -340,9 +405,7 @@ impl Imports<'_> {
             let cause = match need.is_class() {
                 // The class of a statically provisioned volume does not have to exist.
                 true if need.kind == "StorageClass"
-                    && self
-                        .exports
-                        .has_volume_of(&self.component.cluster, &need.name) =>
+                    && self.confirm(Question::HasVolumeOf(need.name.clone())) =>
                 {
                     continue;
                 }
@@ -363,8 +426,7 @@ impl Imports<'_> {
         for (cause, item, span) in all {
             self.acting(position, cause, item, span);
         }
-        let exports = self.exports;
-        if exports.runs_controller(self.at, position) || exports.is_checked(self.at, position) {
+        if self.confirm(Question::IsDependedOn(position)) {
             for (cause, item, span) in self.pod_needs(object) {
                 self.acting(position, cause, item, span);
             }
@@ -408,12 +470,7 @@ impl Imports<'_> {
             // FL-R014 reports the missing credentials of a source.
             let is_credential =
                 identity.group == SOURCE_GROUP && links::cause(link) == Cause::Credentials;
-            if !is_credential
-                || !self
-                    .exports
-                    .producers(&self.links.resource(&link.target))
-                    .is_empty()
-            {
+            if !is_credential || self.links.is_produced(&link.target) {
                 self.link(position, object, link);
             }
         }
@@ -456,7 +513,10 @@ impl Imports<'_> {
         });
         let parts = link.parts.iter().cloned().map(Some);
         for part in parts.chain(link.parts.is_empty().then_some(None)) {
-            (self.declared).extend(declared.clone().map(|it| (self.list.len(), it)));
+            let index = self.found.imports.len();
+            self.found
+                .declared
+                .extend(declared.clone().map(|it| (index, it)));
             self.push(Import {
                 part,
                 ..import.clone()
@@ -464,30 +524,12 @@ impl Imports<'_> {
         }
     }
 
-    /// Reads the names in the values of a release whose chart cannot show how it uses them.
-    fn unrendered_values(&mut self) {
-        let component = self.component;
-        if let (Some(object), Some(values), Some(namespace)) = (
-            component
-                .object
-                .as_ref()
-                .filter(|_| !component.is_rendered()),
-            self.links.values,
-            component.default_namespace(),
-        ) {
-            for target in self.links.suggested(object, values, namespace) {
-                self.mention(None, &target);
-            }
-        }
-    }
-
     fn mention(&mut self, object: Option<usize>, target: &Target) {
-        let resource = self.links.resource(target);
-        if self.exports.producers(&resource).is_empty() {
-            self.mentions.push(Mention {
+        if !self.links.is_produced(target) {
+            self.found.mentions.push(Mention {
                 component: self.at,
                 object,
-                resource,
+                resource: self.links.resource(target),
                 span: target.span,
             });
         }
@@ -511,13 +553,13 @@ impl Imports<'_> {
     ) {
         let key = (cause, phase, item);
         if let Some(known) = self.seen.get(&key) {
-            if let Some(import) = self.list.get_mut(*known) {
+            if let Some(import) = self.found.imports.get_mut(*known) {
                 import.objects.push(position);
             }
             return;
         }
         let resource_ref = self.in_target_cluster(key.2.clone());
-        self.seen.insert(key, self.list.len());
+        self.seen.insert(key, self.found.imports.len());
         let mut import = self.import(cause, resource_ref, phase, span);
         import.objects.push(position);
         self.push(import);
@@ -525,10 +567,10 @@ impl Imports<'_> {
 
     /// Qualifies a resource with the component's target cluster.
     fn in_target_cluster(&self, item: ResourceRef) -> ClusterResourceRef {
-        ClusterResourceRef::new(&self.component.cluster, item)
+        ClusterResourceRef::new(self.links.surroundings.cluster(), item)
     }
 
     fn push(&mut self, import: Import) {
-        self.list.push(import);
+        self.found.imports.push(import);
     }
 }

@@ -1,10 +1,11 @@
 //! The dependency graph of one entrypoint and its basic accessors.
 
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use config::Config;
 use ecow::EcoString;
+use model::internal::Summary;
 use model::{
     BootstrapFact, Component, ComponentKey, Durations, Object, ObjectId, RenderedEntrypoint,
 };
@@ -14,9 +15,10 @@ use schedule::{Closure, Firing, Graph, Precedence, Selection};
 use crate::build::component_index::{ComponentIndex, Topic};
 use crate::build::contracts::Contracts;
 use crate::build::controllers::Controllers;
-
+use crate::build::effects::BuildEffects;
 use crate::build::exports::Exports;
 use crate::build::preexisting::Preexisting;
+use crate::build::resolve::Resolution;
 use crate::build::search_index::SearchIndex;
 use crate::types::contract::BoundContract;
 use crate::types::{
@@ -49,6 +51,11 @@ pub struct Linked<'a> {
     pub deadlocks: Vec<Deadlock>,
     /// The flags of the Flux controllers.
     pub controllers: Controllers,
+    /// The summary of each component's build.
+    pub(crate) summaries: Vec<Arc<Summary>>,
+    pub(crate) effects: Vec<BuildEffects>,
+    /// The providers of each import, regardless of assumptions.
+    pub(crate) resolutions: Vec<OnceLock<Resolution>>,
     pub(crate) contracts: Contracts<'a>,
     pub(crate) durations: Option<&'a Durations>,
     /// Component indices by the cluster of the Flux object, then by key.
@@ -110,6 +117,7 @@ impl<'a> Linked<'a> {
                 &self.exports,
                 &self.imports,
                 &self.given,
+                &self.effects,
             )
         })
     }

@@ -1,22 +1,19 @@
 //! Completes the references in the catalog with facts about the rest of the cluster.
 
+use catalog::Purpose;
 use catalog::internal::{Link, Strength, Target};
-use catalog::{Purpose, pods};
-use ecow::EcoString;
 use kubeapi::Scope;
-use model::{Component, Object, ObjectId, RenderedEntrypoint};
+use model::Object;
 use yaml::{Node, Span};
 
-use crate::build::exports::Exports;
-use crate::types::{
-    Cause, ClusterResourceRef, Declared, KindKey, ProducedBy, ResourceRef, has_value, is_custom,
-    is_typo, items_at, object_id, resource,
-};
+use crate::build::surroundings::{Question, Surroundings};
+use crate::types::{Cause, ClusterResourceRef, Declared, ResourceRef, is_custom, resource};
 
 /// The namespace of a [`Mention`] whose field does not determine one.
 pub(crate) const ANY_NAMESPACE: &str = "*";
 
 /// A name that may refer to an object, and that no rendered object has.
+#[derive(Clone)]
 pub(crate) struct Mention {
     pub component: usize,
     /// The index of the object, or `None` for the values of a release.
@@ -28,60 +25,44 @@ pub(crate) struct Mention {
 /// Reads the references of the objects of one component.
 #[derive(Clone, Copy)]
 pub(crate) struct Links<'a> {
-    pub world: &'a RenderedEntrypoint,
-    pub exports: &'a Exports,
-    pub component: &'a Component,
-    /// Its effective values, if it is a release.
-    pub values: Option<&'a Node>,
+    pub surroundings: &'a Surroundings<'a>,
 }
 
 impl<'a> Links<'a> {
     pub fn is_cluster_scoped(&self, group: &str, kind: &str) -> bool {
-        match self.exports.scope(&self.component.cluster, group, kind) {
+        match self.surroundings.scope(group, kind) {
             Some(scope) => scope == Scope::Cluster,
-            None => self.exports.catalog.is_cluster_scoped(group, kind),
+            None => self.surroundings.catalog().is_cluster_scoped(group, kind),
         }
+    }
+
+    /// Whether anything creates a target.
+    pub fn is_produced(&self, target: &Target) -> bool {
+        self.surroundings
+            .confirm(Question::IsProduced(self.resource(target).item))
     }
 
     /// Returns the declared references of an object. One whose namespace is unknown is a mention.
     pub fn of(&self, object: &'a Object) -> Vec<Link<'a>> {
-        let (exports, cluster) = (self.exports, &self.component.cluster);
+        let (surroundings, identity) = (self.surroundings, &object.identity);
         let scopes = |group: &str, kind: &str| self.is_cluster_scoped(group, kind);
-        let mut links = exports.catalog.links(resource(object), &scopes);
+        let mut links = surroundings.catalog().links(resource(object), &scopes);
         // The class of a statically provisioned volume does not have to exist.
         links.retain(|Link { target, .. }| {
-            target.kind != "StorageClass" || !exports.has_volume_of(cluster, &target.name)
+            target.kind != "StorageClass"
+                || !surroundings.confirm(Question::HasVolumeOf(target.name.clone()))
         });
         for link in links.iter_mut().filter(|it| it.target.namespace.is_none()) {
             let target = &mut link.target;
             if target.kind == "Secret" {
-                target.namespace = (self.resource_namespace(object))
-                    .or_else(|| exports.unique_secret_namespace(cluster, &target.name));
+                target.namespace =
+                    surroundings.secret_namespace(&identity.group, &identity.kind, &target.name);
             }
             if target.namespace.is_none() {
                 link.strength = Strength::Mention;
             }
         }
         links
-    }
-
-    /// Returns the namespace from which the controller of a cluster-scoped object reads Secrets.
-    fn resource_namespace(&self, object: &Object) -> Option<EcoString> {
-        let identity = &object.identity;
-        let key = KindKey::new(&self.component.cluster, &identity.group, &identity.kind);
-        self.exports.controllers_of(&key).iter().find_map(|export| {
-            let workload = self
-                .world
-                .object(object_id(export.component, export.object?))?;
-            let containers = items_at(pods::template(resource(workload))?.spec, &["containers"]);
-            let flag = (containers.iter().flat_map(|it| items_at(it, &["args"])))
-                .filter_map(|arg| arg.as_str()?.strip_prefix("--cluster-resource-namespace="))
-                .next_back()?;
-            Some(match flag.starts_with("$(") {
-                true => workload.identity.namespace.clone(),
-                false => flag.into(),
-            })
-        })
     }
 
     /// Returns the objects that the names of fields suggest: in a custom resource, or in the values
@@ -92,7 +73,7 @@ impl<'a> Links<'a> {
             ..resource(object)
         };
         let scopes = |group: &str, kind: &str| self.is_cluster_scoped(group, kind);
-        self.exports.catalog.suggested(owner, node, &scopes)
+        self.surroundings.catalog().suggested(owner, node, &scopes)
     }
 
     /// Returns the resource that a target names.
@@ -106,7 +87,7 @@ impl<'a> Links<'a> {
                 name: target.name.clone(),
             },
         };
-        ClusterResourceRef::new(&self.component.cluster, item)
+        ClusterResourceRef::new(self.surroundings.cluster(), item)
     }
 
     /// Whether the mere absence of a reference's target gives a user nothing to act on.
@@ -114,13 +95,10 @@ impl<'a> Links<'a> {
         let Target {
             group, kind, name, ..
         } = &link.target;
+        let confirm = |question| self.surroundings.confirm(question);
         let is_left_in_chart =
-            || object.template.is_some() && !self.values.is_some_and(|all| has_value(all, name));
-        let is_left_to_platform = || {
-            self.exports
-                .names(&self.component.cluster, group, kind)
-                .is_empty()
-        };
+            || object.template.is_some() && !confirm(Question::HasValue(name.clone()));
+        let is_left_to_platform = || !confirm(Question::HasKind(group.clone(), kind.clone()));
         link.strength == Strength::Mention
             || self.is_preexisting(&link.target)
             || link.is_tolerated() && is_left_in_chart()
@@ -133,28 +111,24 @@ impl<'a> Links<'a> {
         let Target {
             group, kind, name, ..
         } = target;
-        let (catalog, cluster) = (&self.exports.catalog, &self.component.cluster);
+        let catalog = self.surroundings.catalog();
         let namespace = target.namespace.as_deref().unwrap_or_default();
         // The table would take a platform's `premium-rwo` for a typo of Git's `premium-rwx`.
         let resembles_manifest = || {
-            let mut defined = self.exports.names(cluster, group, kind).iter();
-            catalog.is_preexisting(kind, name) && defined.any(|(_, other)| is_typo(name, other))
+            let question = || Question::ResemblesObject(group.clone(), kind.clone(), name.clone());
+            catalog.is_preexisting(kind, name) && self.surroundings.confirm(question())
         };
         (catalog.lists_preexisting(group, kind, namespace, name) || resembles_manifest())
-            && self.exports.producers(&self.resource(target)).is_empty()
+            && !self.is_produced(target)
     }
 
     /// Returns what the rules need to know about a reference.
     pub fn describe(&self, link: &Link<'_>) -> Declared {
-        let exports = self.exports.producers(&self.resource(&link.target));
-        let failures = exports.iter().map(|export| {
-            let position = export
-                .object
-                .filter(|_| export.how == ProducedBy::Manifest)?;
-            let manifest = self.world.object(object_id(export.component, position))?;
-            link.failure(&manifest.node)
-        });
-        let failures: Option<Vec<&str>> = failures.collect();
+        let manifests = self
+            .surroundings
+            .manifests(self.resource(&link.target).item);
+        let manifests = manifests.unwrap_or_default();
+        let failures: Option<Vec<&str>> = manifests.iter().map(|it| link.failure(&it.0)).collect();
         Declared {
             effect: link.effect().map(Into::into),
             failure: failures.and_then(|all| Some((*all.first()?).into())),
@@ -170,7 +144,8 @@ impl<'a> Links<'a> {
     /// and the operator must exist too.
     pub fn prerequisites(
         &self,
-        (id, object): (ObjectId, &Object),
+        position: usize,
+        object: &Object,
         links: &[Link<'_>],
     ) -> Vec<(Cause, ResourceRef, Span)> {
         let needs = links.iter().filter(|link| link.strength == Strength::Need);
@@ -184,7 +159,7 @@ impl<'a> Links<'a> {
             })
             .collect();
         let identity = &object.identity;
-        if is_custom(&identity.group) && self.exports.creators.contains(&id) {
+        if is_custom(&identity.group) && self.surroundings.confirm(Question::IsCreator(position)) {
             let crd = ResourceRef::Crd {
                 group: identity.group.clone(),
                 kind: identity.kind.clone(),

@@ -33,6 +33,26 @@ pub enum Providers<'a> {
     Nothing,
 }
 
+/// [`Providers`] in a form that a graph can store.
+pub(crate) enum Resolution {
+    Made(Vec<Export>),
+    Other(Providers<'static>),
+}
+
+impl From<Providers<'_>> for Resolution {
+    fn from(providers: Providers<'_>) -> Self {
+        Resolution::Other(match providers {
+            Providers::Made(exports) => {
+                return Resolution::Made(exports.into_iter().cloned().collect());
+            }
+            Providers::Given => Providers::Given,
+            Providers::Component(component) => Providers::Component(component),
+            Providers::Runtime(components) => Providers::Runtime(components),
+            Providers::Nothing => Providers::Nothing,
+        })
+    }
+}
+
 impl Linked<'_> {
     /// Returns the component that an import refers to, if any.
     pub fn target(&self, import: &Import) -> Target {
@@ -45,13 +65,28 @@ impl Linked<'_> {
 
     /// Returns the providers of an import.
     pub fn providers_of(&self, import: &Import) -> Providers<'_> {
+        let index = self.imports.element_offset(import);
+        let providers = match index.and_then(|index| self.resolutions.get(index)) {
+            Some(slot) => match slot.get_or_init(|| self.resolve(import).into()) {
+                Resolution::Made(exports) => Providers::Made(exports.iter().collect()),
+                Resolution::Other(providers) => providers.clone(),
+            },
+            None => self.resolve(import),
+        };
+        // The assumptions grow while the graph is built.
+        match providers {
+            Providers::Component(_) | Providers::Given => providers,
+            _ if self.is_bootstrapped(&import.place) => Providers::Given,
+            _ => providers,
+        }
+    }
+
+    /// Finds the providers of an import, regardless of assumptions.
+    fn resolve(&self, import: &Import) -> Providers<'_> {
         if let Target::Component(component) = self.target(import) {
             return Providers::Component(component);
         }
-        if import.place.item.is_undecided()
-            || self.given.has(&import.place)
-            || self.is_bootstrapped(&import.place)
-        {
+        if import.place.item.is_undecided() || self.given.has(&import.place) {
             return Providers::Given;
         }
         if import.cause == Cause::Controller {

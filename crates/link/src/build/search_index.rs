@@ -7,12 +7,13 @@ use model::{Object, ObjectId, RenderedEntrypoint};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Span;
 
+use crate::build::effects::{BuildEffects, Effects};
 use crate::build::exports::Exports;
 use crate::build::links::ANY_NAMESPACE;
 use crate::build::preexisting::Preexisting;
 use crate::types::{
     AssumptionBasis, ClusterResourceRef, Export, Import, NameKey, Names, ProducedBy,
-    ProviderEvidence, ResourceRef, is_custom, object_id, resource,
+    ProviderEvidence, ResourceRef, is_custom, object_id,
 };
 
 /// The number of names on either side of a name, in sorted order, that are compared with it.
@@ -61,6 +62,7 @@ impl SearchIndex {
         exports: &Exports,
         imports: &[Import],
         given: &Preexisting<'_>,
+        effects: &[BuildEffects],
     ) -> Self {
         let mut index = SearchIndex::default();
         index
@@ -96,18 +98,12 @@ impl SearchIndex {
             .filter_map(|at| Some((*at, world.components.get(*at)?)))
         {
             for (position, object) in component.objects().iter().enumerate() {
-                if object.identity.kind == "Service"
-                    || catalog::pods::template(resource(object)).is_some()
-                {
+                let effects = &effects[at][position];
+                if object.identity.kind == "Service" || effects.runs_pods {
                     let namespace = NameKey::new(&component.cluster, &object.identity.namespace);
                     index.with_workloads.insert(namespace);
                 }
-                index.add_creator(
-                    &exports.catalog,
-                    &component.cluster,
-                    object_id(at, position),
-                    object,
-                );
+                index.add_creator(&component.cluster, object_id(at, position), object, effects);
             }
         }
         index
@@ -163,9 +159,9 @@ impl SearchIndex {
         }
     }
 
-    fn add_creator(&mut self, catalog: &Catalog, cluster: &str, id: ObjectId, object: &Object) {
+    fn add_creator(&mut self, cluster: &str, id: ObjectId, object: &Object, effects: &Effects) {
         let identity = &object.identity;
-        for created in catalog.may_create(resource(object)) {
+        for created in &effects.possible {
             let (namespace, except) = match &created.namespaces {
                 Namespaces::One(namespace) => (namespace.as_str(), ANY_NAMESPACE),
                 _ if identity.namespace.is_empty() => (ANY_NAMESPACE, ANY_NAMESPACE),
@@ -173,13 +169,13 @@ impl SearchIndex {
             };
             let key = (created.kind.kind.into(), NameKey::new(cluster, namespace));
             let pattern = (
-                created.name,
+                created.name.clone(),
                 except.into(),
                 ProviderEvidence::of_object(object),
             );
             self.patterns.entry(key).or_default().push(pattern);
         }
-        if is_custom(&identity.group) && catalog.may_create_undescribed(resource(object)) {
+        if effects.is_undescribed {
             let key = NameKey::new(cluster, &identity.namespace);
             self.undescribed.entry(key).or_default().push(id);
         }

@@ -1,15 +1,15 @@
 //! An index of the applied objects by kind, namespace and label.
 
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use ecow::EcoString;
+use model::internal::Summary;
 use model::{Component, Identity, Object, ObjectId, RenderedEntrypoint};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{Node, Span};
 
-use crate::types::apply_policy::apply_policy;
-use crate::types::fields::{by_identity, object_id, object_span};
+use crate::types::fields::{object_id, object_span};
 use crate::types::keys::NameKey;
 use crate::types::resource::is_custom;
 
@@ -175,14 +175,14 @@ pub(crate) struct Inventory {
 }
 
 impl Inventory {
-    pub fn new(world: &RenderedEntrypoint, ranked: &[usize]) -> Self {
+    pub fn new(world: &RenderedEntrypoint, ranked: &[usize], summaries: &[Arc<Summary>]) -> Self {
         let mut inventory = Inventory::default();
         let mut seen = FxHashSet::default();
         for (at, component) in ranked
             .iter()
             .filter_map(|at| Some((*at, world.components.get(*at)?)))
         {
-            for (position, object) in by_identity(component) {
+            for (position, object) in summaries[at].applied() {
                 let Identity {
                     group,
                     kind,
@@ -190,9 +190,7 @@ impl Inventory {
                     name,
                     ..
                 } = &object.identity;
-                if apply_policy(object).applied
-                    && seen.insert((&component.cluster, group, kind, namespace, name))
-                {
+                if seen.insert((&component.cluster, group, kind, namespace, name)) {
                     inventory.insert(object_id(at, position), &component.cluster, object);
                 }
             }

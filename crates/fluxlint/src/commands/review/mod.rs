@@ -38,6 +38,7 @@ pub fn run(args: &ReviewArgs, quiet: bool) -> Result<Outcome, Error> {
     let mut render_options = project::render_options(&args.repo.network, &args.entrypoints);
     render_options.shard = args.shard;
     render_options.is_review = true;
+    render_options.allow_secret_digests = true;
     watch::run(Reviewer {
         args,
         render_options,

@@ -1,8 +1,10 @@
 //! FL-X003: unsupported features and values that cannot be read from Git.
 
+use std::sync::Arc;
+
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use model::{Component, IgnoredReason, Problem};
+use model::{IgnoredReason, Object, Problem};
 use rayon::prelude::*;
 use rustc_hash::FxHashMap;
 use yaml::{Node, Span, Value};
@@ -86,10 +88,10 @@ fn too_deep(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
 /// Reports all unknown values as one finding, since they need no fix.
 fn unknown_values(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let components = linked.world.components.par_iter().enumerate();
-    let found: Vec<(usize, usize, Span)> = components
-        .filter_map(|(at, component)| {
-            let (number, first) = unknown(component);
+    let summaries = link::internal::summaries(linked).par_iter().enumerate();
+    let found: Vec<(usize, usize, Span)> = summaries
+        .filter_map(|(at, summary)| {
+            let Unknown { number, first } = *summary.part(unknown);
             (number > 0).then_some((at, number, first))
         })
         .collect();
@@ -119,15 +121,16 @@ fn unknown_values(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .done();
 }
 
-/// Returns the number of unknown values in a component and the location of the first.
-fn unknown(component: &Component) -> (usize, Span) {
+/// The number of unknown values in a build, and the location of the first.
+struct Unknown {
+    number: usize,
+    first: Span,
+}
+
+fn unknown(objects: &[Arc<Object>]) -> Unknown {
     let mut number = 0;
     let mut first = Span::NONE;
-    let mut stack: Vec<&Node> = component
-        .objects()
-        .iter()
-        .map(|object| object.node.as_ref())
-        .collect();
+    let mut stack: Vec<&Node> = objects.iter().map(|object| object.node.as_ref()).collect();
     stack.reverse();
     while let Some(node) = stack.pop() {
         match &node.value {
@@ -142,5 +145,5 @@ fn unknown(component: &Component) -> (usize, Span) {
             Value::Sequence(items) => stack.extend(items),
         }
     }
-    (number, first)
+    Unknown { number, first }
 }
