@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
+use lint::internal::{BUILD_FAILED, UNREAD_VALUE};
 use lint::internal::{Former, former, with_former_root};
 use lint::{Finding, Status};
 use yaml::SourceMap;
@@ -10,14 +11,11 @@ use yaml::SourceMap;
 use crate::fingerprint::{
     Secrets, build_fingerprints, fingerprint, former_fingerprints, member_fingerprint,
 };
-use crate::record::{BUILD_FAILED, Baseline, Entry, Level, Member, directory, members};
+use crate::record::{Baseline, Entry, Level, Member, directory, members};
 use crate::version1;
 
 /// The maximum number of new members that a note names.
 const MAX_LISTED: usize = 5;
-
-/// The rule for unread Helm values, which once had one finding per release.
-const UNREAD_VALUE: &str = "FL-V011";
 
 /// The index of an entry, and of one of its members.
 type MemberIndex = (usize, usize);

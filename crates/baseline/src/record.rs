@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use lint::internal::BUILD_FAILED;
 use lint::{Finding, Severity};
 use serde::{Deserialize, Serialize};
 use yaml::SourceMap;
@@ -11,9 +12,6 @@ use crate::fingerprint::{fingerprint, member_fingerprint};
 
 /// The version of the format. Version 1 has no members.
 const VERSION: u32 = 2;
-
-/// The rule for failed builds.
-pub(crate) const BUILD_FAILED: &str = "FL-G008";
 
 /// A set of recorded findings.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -146,7 +146,7 @@ impl Analysis {
         for result in &mut self.results {
             lint::internal::group_all(&mut result.findings);
             if self.snapshot.packages().file.is_some() {
-                crate::packages::adapt_groups(&mut result.findings);
+                lint::internal::adapt_groups_to_packages(&mut result.findings);
             }
         }
         self.unblock_timings();
@@ -278,21 +278,19 @@ fn run_rules(
         )
     });
     let problems = graph.snapshot().packages().problems();
-    let mut outcome = lint::internal::check_ungrouped(
-        linked,
-        change.as_ref(),
-        state,
+    let check = lint::internal::CheckOptions {
         source_map,
-        Some(control.today),
-        &problems,
-        lint::internal::Scope {
-            rules: &options.rules,
-            is_cancelled: &|| control.cancellation.is_stopped(),
-            trusts_remote_files: graph.snapshot().packages().file.is_none(),
-        },
-    );
+        today: Some(control.today),
+        change: change.as_ref(),
+        state,
+        problems: &problems,
+        rules: &options.rules,
+        is_cancelled: &|| control.cancellation.is_stopped(),
+        trusts_remote_files: graph.snapshot().packages().file.is_none(),
+    };
+    let mut outcome = lint::internal::check_ungrouped(linked, &check);
     if graph.snapshot().packages().file.is_some() {
-        crate::packages::adapt_findings(&mut outcome.findings, linked.world, source_map);
+        lint::internal::adapt_to_packages(&mut outcome.findings, linked.world, source_map);
         let trees = base.map(|(base, _)| base.linked().world).into_iter();
         crate::packages::name_instances(&mut outcome.findings, trees.chain([linked.world]));
     }

@@ -317,7 +317,8 @@ impl Comparison {
                 .filter(|finding| {
                     finding.status == Some(Status::New)
                         && (finding.severity == Severity::Error
-                            || finding.rule == "FL-X001" && finding.severity == Severity::Warning)
+                            || finding.rule == lint::internal::SOURCE_UNAVAILABLE
+                                && finding.severity == Severity::Warning)
                 })
                 .flat_map(|finding| &finding.components)
                 .collect();

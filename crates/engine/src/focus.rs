@@ -5,6 +5,7 @@ use std::path::Path;
 
 use ecow::EcoString;
 use flux::Settings;
+use lint::internal::{Missed, properties};
 use lint::{Finding, Severity, Status};
 use model::{Component, ComponentKey, Identity, RenderedEntrypoint, State};
 use yaml::{SourceMap, Span};
@@ -188,6 +189,7 @@ impl<'a> Subjects<'a> {
             .chain(finding.details.iter().filter_map(|detail| detail.span));
         let mut objects =
             (finding.object.iter()).chain(members.filter_map(|member| member.object.as_ref()));
+        let misses_namespace = properties(finding.rule).misses == Some(Missed::Namespace);
         // What a change causes elsewhere, such as by a deletion, may come from the paths.
         matches!(finding.status, Some(Status::New | Status::Transition))
             || spans.any(|span| self.path_at(span).is_some())
@@ -196,7 +198,7 @@ impl<'a> Subjects<'a> {
                 self.components.contains(key)
                     || finding.severity == Severity::Error
                         && (self.failed.contains(key)
-                            || finding.rule == "FL-G004" && self.appliers.contains(key))
+                            || misses_namespace && self.appliers.contains(key))
             })
     }
 }

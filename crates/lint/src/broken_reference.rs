@@ -397,7 +397,7 @@ impl<'a> Site<'a> {
 }
 
 /// The start of the last sentence in the help for a missing object that can be declared external.
-pub const DECLARE_EXTERNAL: &str = "If it is created outside Git, list it under";
+pub(crate) const DECLARE_EXTERNAL: &str = "If it is created outside Git, list it under";
 
 /// Suggests the likeliest remedy for an object that nothing creates.
 fn help_for_missing(

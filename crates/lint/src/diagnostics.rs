@@ -8,15 +8,11 @@ use validation::internal::{consumed_secrets, secret_values};
 use validation::{Diagnostic, Validation};
 use yaml::SourceMap;
 
+use crate::properties::{InvalidValue, properties};
 use crate::{Finding, FindingKey, Severity, Sink, Status, former, phrases, suppression};
 
 /// The maximum number of further objects listed in notes.
 const MAX_LISTED: usize = 5;
-
-/// The rules that report a violation of a schema or of the API server's own checks.
-pub(crate) const SYMPTOMS: [&str; 4] = ["FL-V001", "FL-V003", "FL-V004", "FL-V008"];
-/// The rules that explain how a value became invalid.
-pub(crate) const CAUSES: [&str; 3] = ["FL-S001", "FL-S003", "FL-S004"];
 
 /// Reports the diagnostics of the sink's rule, grouped by cause.
 pub(crate) fn report(linked: &Linked<'_>, sink: &mut Sink<'_>) {
@@ -200,12 +196,12 @@ pub(crate) fn merge_into_causes(
     config: &Config,
     source_map: &SourceMap,
 ) {
+    let role = |finding: &Finding| properties(finding.rule).invalid_value;
     let mut causes = Vec::new();
-    for (index, finding) in findings
-        .iter()
-        .enumerate()
-        .filter(|(_, finding)| CAUSES.contains(&finding.rule))
-    {
+    for (index, finding) in findings.iter().enumerate() {
+        if matches!(role(finding), None | Some(InvalidValue::Symptom)) {
+            continue;
+        }
         let spans = finding
             .details
             .iter()
@@ -216,7 +212,9 @@ pub(crate) fn merge_into_causes(
     let mut merged = vec![false; findings.len()];
     for (index, is_merged) in merged.iter_mut().enumerate() {
         let symptom = &findings[index];
-        let span = symptom.span.filter(|_| SYMPTOMS.contains(&symptom.rule));
+        let span = symptom
+            .span
+            .filter(|_| role(symptom) == Some(InvalidValue::Symptom));
         let Some(span) = span.and_then(|span| source_map.resolve(span)) else {
             continue;
         };
@@ -226,8 +224,8 @@ pub(crate) fn merge_into_causes(
             let is_same_value = inner.file == span.file
                 && (span.start..span.end).contains(&inner.start)
                 && (*inner == span || is_scalar(span, source_map));
-            // FL-S004 covers all placeholders of a component, but locates only some.
-            (is_same_value || cause.rule == "FL-S004" && has_placeholder)
+            (is_same_value
+                || role(cause) == Some(InvalidValue::CauseOfPlaceholders) && has_placeholder)
                 && symptom
                     .components
                     .iter()

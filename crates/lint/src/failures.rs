@@ -6,12 +6,9 @@ use ecow::eco_format;
 use link::Linked;
 use model::Problem;
 
-use crate::{Finding, Sink, find};
-
-/// The rules that report why a build fails.
-pub(crate) const EXPLANATIONS: [&str; 8] = [
-    "FL-G008", "FL-G012", "FL-R015", "FL-S001", "FL-S002", "FL-S005", "FL-S006", "FL-X001",
-];
+use crate::properties::properties;
+use crate::rules::ids::BUILD_FAILED;
+use crate::{Finding, RULES, Sink, find};
 
 /// Reports the failed components that `findings` do not explain as FL-G008.
 ///
@@ -22,22 +19,21 @@ pub(crate) fn unexplained(linked: &Linked<'_>, findings: &[Finding]) -> Vec<Find
         .filter(|(at, _)| !linked.world.standalone && linked.fails_to_build(*at))
         .collect();
     let Some(fallback) =
-        find("FL-G008").filter(|rule| !failed.is_empty() && !rule.is_off(linked.config))
+        find(BUILD_FAILED).filter(|rule| !failed.is_empty() && !rule.is_off(linked.config))
     else {
         return Vec::new();
     };
     let mut disabled = Vec::new();
-    for rule in EXPLANATIONS
-        .into_iter()
-        .filter_map(find)
-        .filter(|rule| rule.is_off(linked.config))
-    {
+    let explanations = RULES
+        .iter()
+        .filter(|rule| properties(rule.id).explains_failure);
+    for rule in explanations.filter(|rule| rule.is_off(linked.config)) {
         let mut sink = Sink::new(linked, rule);
         (rule.check)(linked, &mut sink);
         disabled.extend(sink.into_findings());
     }
     let explained: BTreeSet<_> = (findings.iter().chain(&disabled))
-        .filter(|finding| EXPLANATIONS.contains(&finding.rule))
+        .filter(|finding| properties(finding.rule).explains_failure)
         .filter(|finding| {
             // The fallback's own rule lowers a failure only if the setup of a template resolves it.
             finding.severity == crate::Severity::Error

@@ -5,6 +5,7 @@ use model::{ComponentKey, Identity};
 use yaml::Span;
 
 use crate::FindingKey;
+use crate::properties::properties;
 
 /// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -240,6 +241,6 @@ impl Finding {
     /// Whether this is timing advice: a finding of any `FL-T` rule except FL-T100, which enforces
     /// a budget that the user configured.
     pub fn is_advisory(&self) -> bool {
-        self.evidence == Evidence::Advice && self.rule != "FL-T100"
+        properties(self.rule).is_advisory(self.evidence)
     }
 }

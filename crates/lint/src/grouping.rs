@@ -36,7 +36,7 @@ const GUESSES: Grouping = Grouping {
 /// Merges the findings of the rules that have a grouping. New and existing findings stay apart.
 pub fn group_all(findings: &mut Vec<Finding>) {
     for entry in REGISTRY {
-        match entry.grouping {
+        match entry.properties.grouping {
             Some(grouping) => group(findings, entry.rule.id, grouping, grouping.group_by),
             None => group_guesses(findings, entry.rule.id),
         }

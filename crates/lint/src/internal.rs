@@ -1,18 +1,18 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
-pub use crate::broken_reference::DECLARE_EXTERNAL;
 pub use crate::comment::commented_rules;
 pub use crate::deadlock::anchors as plan_anchors;
 pub use crate::fix::{Editors, Fixability, Proposal, proposals, resolve as resolve_edit};
 pub use crate::former::{FirstError, Former, former, with_former_root};
 pub use crate::grouping::group_all;
 pub use crate::key::{hashable, hashable_source};
+pub use crate::package_advice::{adapt_groups_to_packages, adapt_to_packages};
 pub use crate::placement::{is_at_removed_line, origin, place};
+pub use crate::properties::{
+    Blocking, Missed, Properties, is_cycle, may_block, needs_empty_cluster, properties,
+};
 pub use crate::redact::{is_untyped_document, matcher, with_names_of};
-pub use crate::rules::{is_cycle, may_block, needs_empty_cluster};
-pub use crate::runner::{Scope, check_ungrouped};
+pub use crate::rules::ids::*;
+pub use crate::runner::{CheckOptions, check_ungrouped};
 pub use crate::selection::default_level;
 pub use crate::unfetched::{describe_unfetched, is_unfetched};
-
-/// The ID of the rule for lost data, which `review` enables.
-pub const DATA_LOSS: &str = "FL-D013";

@@ -5,6 +5,7 @@ use rustc_hash::FxHashSet;
 use yaml::{SourceMap, Span};
 
 use crate::fix::{Editors, Proposal};
+use crate::rules::ids::{BUILD_FAILED, PACKAGE_WARNING, UNTRACKED_ADDRESS};
 use crate::{Finding, Severity, Sink, find};
 
 /// An error or a warning in the packages of a cluster file.
@@ -31,9 +32,9 @@ pub struct PackageProblem {
 impl PackageProblem {
     fn rule(&self) -> &'static str {
         match self.code {
-            _ if self.is_error => "FL-G008",
-            "untracked-literal" => "FL-R018",
-            _ => "FL-G014",
+            _ if self.is_error => BUILD_FAILED,
+            "untracked-literal" => UNTRACKED_ADDRESS,
+            _ => PACKAGE_WARNING,
         }
     }
 

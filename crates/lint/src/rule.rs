@@ -2,6 +2,7 @@
 
 use link::Linked;
 
+use crate::properties::properties;
 use crate::{Evidence, FindingSource, Severity, Sink};
 
 /// A check and its metadata.
@@ -26,7 +27,7 @@ pub struct Rule {
 impl Rule {
     /// Whether the rule checks a change, and so reports nothing without a base revision.
     pub fn needs_base(&self) -> bool {
-        self.id.starts_with("FL-D")
+        properties(self.id).needs_base
     }
 
     /// Whether the configuration disables the rule.
@@ -37,6 +38,6 @@ impl Rule {
 
     /// Whether the rule runs only if it is selected or has a configured severity.
     pub fn is_opt_in(&self) -> bool {
-        self.id.starts_with("FL-N") || self.id == crate::internal::DATA_LOSS
+        properties(self.id).is_opt_in
     }
 }

@@ -4,38 +4,21 @@
 //! `docs/rules/<ID>.md`, and add one line to `rules!`. `cargo fmt` does not find modules that a
 //! macro declares: run `rustfmt --edition 2024` on the rule's file.
 
-use crate::grouping::Grouping;
-use crate::{Evidence, Finding, Rule};
+use crate::Rule;
+use crate::package_advice::PackageAdvice;
+use crate::properties::{Blocking, InvalidValue, Missed, Properties};
 
-/// A rule with its page and options.
+/// A rule with its page and properties.
 pub(crate) struct Registration {
     pub rule: &'static Rule,
     page: &'static str,
-    /// The strategy for merging findings that many components share.
-    pub grouping: Option<&'static Grouping>,
-    /// Whether the rule compares the findings of other rules with a cluster, and so runs last.
-    pub compares_cluster: bool,
-    blocking: Blocking,
+    pub properties: Properties,
 }
 
-/// How the problems that a rule reports can keep a component from becoming ready.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Blocking {
-    /// In none of the particular ways below.
-    Ordinary,
-    /// By a cycle of the event graph.
-    Cycle,
-    /// With certainty only on an empty cluster. A running one may have the namespace or the CRD,
-    /// and a suspended object may have become ready before.
-    EmptyCluster,
-    /// Not at all, like two owners of one object.
-    Never,
-}
-
-/// Declares the module, page and registration of each rule. The optional braces set fields of
-/// [`Registration`] and can refer to items of the rule's module.
+/// Declares the module, page and registration of each rule. A family names the [`Properties`] that
+/// its rules share. The optional braces of a rule set further ones, and can refer to its module.
 macro_rules! rules {
-    ($($family:ident { $($id:literal $name:ident $({ $($field:ident: $value:expr),+ })?,)+ })+) => {
+    ($($family:ident: $shared:ident { $($id:literal $name:ident $({ $($field:ident: $value:expr),+ })?,)+ })+) => {
         $(mod $family { $(pub(super) mod $name;)+ })+
 
         /// All rules, sorted by ID.
@@ -43,31 +26,42 @@ macro_rules! rules {
 
         pub(crate) static REGISTRY: &[Registration] = &[$($({
             use $family::$name::*;
-            let defaults = Registration {
+            Registration {
                 rule: &RULE,
                 page: include_str!(concat!("../pages/", $id, ".md")),
-                grouping: None,
-                compares_cluster: false,
-                blocking: Blocking::Ordinary,
-            };
-            Registration { $($($field: $value,)+)? ..defaults }
+                properties: Properties { $($($field: $value,)+)? ..$shared },
+            }
         },)+)+];
     };
 }
 
+const ORDINARY: Properties = Properties::DEFAULT;
+const OF_CHANGE: Properties = Properties {
+    needs_base: true,
+    ..ORDINARY
+};
+const OF_CLUSTER: Properties = Properties {
+    compares_cluster: true,
+    ..ORDINARY
+};
+const OF_OBJECT: Properties = Properties {
+    validates_objects: true,
+    ..ORDINARY
+};
+
 rules! {
-    assertions {
+    assertions: ORDINARY {
         "FL-A001" assertion_failed { blocking: Blocking::Never },
         "FL-A002" assertion_invalid { blocking: Blocking::Never },
     }
-    contracts {
-        "FL-C001" contract_unmet,
+    contracts: ORDINARY {
+        "FL-C001" contract_unmet { in_packages: IN_PACKAGES },
         "FL-C002" contract_invalid { blocking: Blocking::Never },
     }
-    transitions {
+    transitions: OF_CHANGE {
         "FL-D001" prune,
-        "FL-D002" immutable_change,
-        "FL-D003" ownership_move,
+        "FL-D002" immutable_change { in_packages: IN_PACKAGES },
+        "FL-D003" ownership_move { in_packages: IN_PACKAGES },
         "FL-D004" orphaned,
         "FL-D005" crd_version_removed,
         "FL-D006" teardown_order,
@@ -76,97 +70,129 @@ rules! {
         "FL-D009" ineffective_protection,
         "FL-D010" lost_setting,
         "FL-D011" chart_not_rolled_out,
-        "FL-D012" stalled_rollout,
-        "FL-D013" data_loss,
+        "FL-D012" stalled_rollout { in_packages: IN_PACKAGES },
+        "FL-D013" data_loss { is_opt_in: true },
         "FL-D014" detached_storage,
     }
-    graph {
+    graph: ORDINARY {
         "FL-G001" dangling_reference,
-        "FL-G002" bootstrap_deadlock { blocking: Blocking::Cycle },
+        "FL-G002" bootstrap_deadlock { blocking: Blocking::Cycle, in_packages: IN_PACKAGES },
         "FL-G003" dual_ownership { blocking: Blocking::Never },
-        "FL-G004" missing_namespace { blocking: Blocking::EmptyCluster },
-        "FL-G005" unknown_crd { blocking: Blocking::EmptyCluster },
+        "FL-G004" missing_namespace {
+            blocking: Blocking::EmptyCluster,
+            misses: Some(Missed::Namespace),
+            in_packages: IN_PACKAGES
+        },
+        "FL-G005" unknown_crd {
+            blocking: Blocking::EmptyCluster,
+            misses: Some(Missed::ApiGroup),
+            in_packages: IN_PACKAGES
+        },
         "FL-G006" unserved_version,
-        "FL-G007" crd_in_same_apply { blocking: Blocking::Cycle },
-        "FL-G008" build_failed,
-        "FL-G009" unreached_manifest,
+        "FL-G007" crd_in_same_apply { blocking: Blocking::Cycle, in_packages: IN_PACKAGES },
+        "FL-G008" build_failed { explains_failure: true },
+        "FL-G009" unreached_manifest { needs_all_entrypoints: true, is_outside_clusters: true },
         "FL-G010" suspended_dependency { blocking: Blocking::EmptyCluster },
         "FL-G011" retry_budget { grouping: Some(&GROUPING) },
-        "FL-G012" encrypted_without_decryption,
-        "FL-G013" namespace_unset,
+        "FL-G012" encrypted_without_decryption { explains_failure: true },
+        "FL-G013" namespace_unset { in_packages: IN_PACKAGES },
         "FL-G014" package_warning,
         "FL-G015" empty_entrypoint,
-        "FL-G016" never_healthy,
+        "FL-G016" never_healthy { in_packages: IN_PACKAGES },
     }
-    network {
-        "FL-N001" policy_gap,
+    network: ORDINARY {
+        "FL-N001" policy_gap { is_opt_in: true },
     }
-    observed {
-        "FL-O001" unpredicted_failure { compares_cluster: true },
-        "FL-O002" unconfirmed_finding { compares_cluster: true },
-        "FL-O003" not_compared { compares_cluster: true },
+    observed: OF_CLUSTER {
+        "FL-O001" unpredicted_failure,
+        "FL-O002" unconfirmed_finding,
+        "FL-O003" not_compared,
     }
-    runtime {
-        "FL-R001" unresolved_config_reference { grouping: Some(&GROUPING) },
-        "FL-R002" unresolved_identity_reference { grouping: Some(&GROUPING) },
+    runtime: ORDINARY {
+        "FL-R001" unresolved_config_reference {
+            grouping: Some(&GROUPING),
+            blocking: Blocking::IfAwaited,
+            in_packages: PackageAdvice::AddResources
+        },
+        "FL-R002" unresolved_identity_reference {
+            grouping: Some(&GROUPING),
+            blocking: Blocking::IfAwaited,
+            in_packages: PackageAdvice::AddResources
+        },
         "FL-R003" positional_patch { grouping: Some(&GROUPING) },
         "FL-R004" webhook_backend,
         "FL-R007" module_skew,
-        "FL-R008" admission_window { grouping: Some(&GROUPING) },
-        "FL-R009" contested_field,
+        "FL-R008" admission_window {
+            grouping: Some(&GROUPING),
+            is_transient: true,
+            in_packages: IN_PACKAGES
+        },
+        "FL-R009" contested_field { in_packages: IN_PACKAGES },
         "FL-R010" unstable_render,
         "FL-R011" contested_secret { blocking: Blocking::Never },
-        "FL-R012" missing_issuer,
+        "FL-R012" missing_issuer { blocking: Blocking::IfAwaited },
         "FL-R013" single_pod_gate,
-        "FL-R014" source_credentials,
-        "FL-R015" values_reference,
+        "FL-R014" source_credentials { blocking: Blocking::IfAwaited },
+        "FL-R015" values_reference { explains_failure: true },
         "FL-R016" empty_selector,
         "FL-R017" unbound_backend { blocking: Blocking::Never },
-        "FL-R018" untracked_address,
+        "FL-R018" untracked_address { in_packages: IN_PACKAGES },
         "FL-R019" quota_without_requests,
         "FL-R020" single_writer_rollout,
-        "FL-R021" contested_route,
-        "FL-R022" contested_address,
+        "FL-R021" contested_route { blocking: Blocking::Race },
+        "FL-R022" contested_address { blocking: Blocking::Race },
         "FL-R023" hook_order,
-        "FL-R024" insufficient_rights,
-        "FL-R025" image_marker,
+        "FL-R024" insufficient_rights { in_packages: IN_PACKAGES },
+        "FL-R025" image_marker { needs_all_entrypoints: true },
         "FL-R030" unresolved_reference,
         "FL-R031" suspicious_name,
         "FL-R032" controller_api_skew,
     }
-    substitution {
-        "FL-S001" undefined_variable,
-        "FL-S002" missing_substitute_source,
-        "FL-S003" retyped_value,
-        "FL-S004" unexpanded_variable,
-        "FL-S005" unsupported_expression,
-        "FL-S006" invalid_variable_name,
+    substitution: ORDINARY {
+        "FL-S001" undefined_variable {
+            explains_failure: true,
+            invalid_value: Some(InvalidValue::Cause)
+        },
+        "FL-S002" missing_substitute_source { explains_failure: true },
+        "FL-S003" retyped_value { invalid_value: Some(InvalidValue::Cause) },
+        "FL-S004" unexpanded_variable {
+            invalid_value: Some(InvalidValue::CauseOfPlaceholders),
+            in_packages: IN_PACKAGES
+        },
+        "FL-S005" unsupported_expression { explains_failure: true },
+        "FL-S006" invalid_variable_name { explains_failure: true },
         "FL-S007" misspelled_variable,
     }
-    timing {
+    timing: ORDINARY {
         "FL-T001" critical_path,
-        "FL-T002" dominant_delay,
-        "FL-T003" worker_starvation,
-        "FL-T004" unjustified_dependency,
-        "FL-T005" redundant_dependency,
-        "FL-T006" implicit_ordering { grouping: Some(&GROUPING) },
-        "FL-T007" retry_cliff { grouping: Some(&GROUPING) },
-        "FL-T008" timeout_inversion { grouping: Some(&GROUPING) },
-        "FL-T009" unwaited_dependency,
+        "FL-T002" dominant_delay { in_packages: PackageAdvice::NoHelp },
+        "FL-T003" worker_starvation { in_packages: IN_PACKAGES },
+        "FL-T004" unjustified_dependency { in_packages: PackageAdvice::Omitted },
+        "FL-T005" redundant_dependency { in_packages: PackageAdvice::Omitted },
+        "FL-T006" implicit_ordering {
+            grouping: Some(&GROUPING),
+            in_packages: PackageAdvice::ADD_DEPENDENCY
+        },
+        "FL-T007" retry_cliff { grouping: Some(&GROUPING), in_packages: PackageAdvice::Omitted },
+        "FL-T008" timeout_inversion {
+            grouping: Some(&GROUPING),
+            in_packages: PackageAdvice::Omitted
+        },
+        "FL-T009" unwaited_dependency { in_packages: PackageAdvice::ADD_DEPENDENCY },
         "FL-T010" stale_substitution,
-        "FL-T011" repeated_job,
+        "FL-T011" repeated_job { in_packages: IN_PACKAGES },
         "FL-T012" awaited_address,
-        "FL-T100" bootstrap_budget,
+        "FL-T100" bootstrap_budget { is_budget: true, in_packages: IN_PACKAGES },
     }
-    validation {
-        "FL-V001" schema_violation,
+    validation: OF_OBJECT {
+        "FL-V001" schema_violation { invalid_value: Some(InvalidValue::Symptom) },
         "FL-V002" pod_security,
-        "FL-V003" invalid_builtin,
-        "FL-V004" invalid_value,
+        "FL-V003" invalid_builtin { invalid_value: Some(InvalidValue::Symptom) },
+        "FL-V004" invalid_value { invalid_value: Some(InvalidValue::Symptom) },
         "FL-V005" policy_violation,
         "FL-V006" policy_invalid,
         "FL-V007" kyverno_violation,
-        "FL-V008" metadata_not_string,
+        "FL-V008" metadata_not_string { invalid_value: Some(InvalidValue::Symptom) },
         "FL-V009" unknown_field,
         "FL-V010" duplicate_key,
         "FL-V011" unread_value,
@@ -176,8 +202,8 @@ rules! {
         "FL-V015" deprecated_field { grouping: Some(&GROUPING) },
         "FL-V016" version_dependent,
     }
-    sources {
-        "FL-X001" source_unavailable,
+    sources: ORDINARY {
+        "FL-X001" source_unavailable { explains_failure: true },
         "FL-X002" floating_ref,
         "FL-X003" render_gap,
         "FL-X004" image_not_found,
@@ -201,23 +227,26 @@ pub fn explain(rule: &str) -> Option<&'static str> {
     registration(rule).map(|entry| entry.page)
 }
 
-fn blocking(finding: &Finding) -> Blocking {
-    registration(finding.rule).map_or(Blocking::Ordinary, |entry| entry.blocking)
-}
+/// The IDs of the rules that other modules select, or for which they create findings.
+pub mod ids {
+    use super::{graph, network, runtime, sources, transitions, validation};
 
-/// Whether the problem of a finding can keep a component from becoming ready.
-pub fn may_block(finding: &Finding) -> bool {
-    finding.evidence != Evidence::Advice && blocking(finding) != Blocking::Never
-}
-
-/// Whether a finding reports a cycle of the event graph.
-pub fn is_cycle(finding: &Finding) -> bool {
-    blocking(finding) == Blocking::Cycle
-}
-
-/// Whether the problem of a finding is certain only on an empty cluster.
-pub fn needs_empty_cluster(finding: &Finding) -> bool {
-    blocking(finding) == Blocking::EmptyCluster
+    /// The rule for a build that fails.
+    pub const BUILD_FAILED: &str = graph::build_failed::RULE.id;
+    /// The rule for lost data, which `review` enables.
+    pub const DATA_LOSS: &str = transitions::data_loss::RULE.id;
+    /// The rule for patches and image entries that match nothing.
+    pub const NO_EFFECT: &str = validation::no_effect::RULE.id;
+    /// The rule for connections that a network policy denies.
+    pub const POLICY_GAP: &str = network::policy_gap::RULE.id;
+    /// The rule for a source that cannot be fetched.
+    pub const SOURCE_UNAVAILABLE: &str = sources::source_unavailable::RULE.id;
+    /// The rule for manifests that no entrypoint reaches.
+    pub const UNREACHED_MANIFEST: &str = graph::unreached_manifest::RULE.id;
+    /// The rule for Helm values without effect.
+    pub const UNREAD_VALUE: &str = validation::unread_value::RULE.id;
+    pub(crate) const PACKAGE_WARNING: &str = graph::package_warning::RULE.id;
+    pub(crate) const UNTRACKED_ADDRESS: &str = runtime::untracked_address::RULE.id;
 }
 
 #[cfg(test)]
@@ -253,6 +282,22 @@ mod tests {
         let mut names = BTreeSet::new();
         for rule in RULES {
             assert!(names.insert(rule.name), "duplicate name {}", rule.name);
+        }
+    }
+
+    #[test]
+    fn families_follow_the_ids() {
+        for Registration {
+            rule, properties, ..
+        } in REGISTRY
+        {
+            let families = ["FL-D", "FL-O", "FL-V"].map(|prefix| rule.id.starts_with(prefix));
+            let declared = [
+                properties.needs_base,
+                properties.compares_cluster,
+                properties.validates_objects,
+            ];
+            assert_eq!(families, declared, "{}", rule.id);
         }
     }
 

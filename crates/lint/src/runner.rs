@@ -11,9 +11,12 @@ use yaml::SourceMap;
 use crate::cluster::Observed;
 use crate::grouping::group_all;
 use crate::package_problem::{self, PackageProblem};
+use crate::properties::properties;
 use crate::rules::REGISTRY;
+use crate::rules::ids::BUILD_FAILED;
 use crate::{
-    Change, Finding, Rule, Selection, Sink, diagnostics, failures, suppression, whitespace,
+    Change, Evidence, Finding, Rule, Selection, Sink, diagnostics, failures, suppression,
+    whitespace,
 };
 
 /// The result of checking one entrypoint.
@@ -48,7 +51,7 @@ pub fn check_linked(
     source_map: &SourceMap,
     today: Option<Date>,
 ) -> CheckResult {
-    check_against_cluster(linked, None, source_map, today)
+    check_grouped(linked, &CheckOptions::new(source_map, today))
 }
 
 /// Like [`check_linked`], but also compares unsuppressed findings with the state of a cluster.
@@ -58,7 +61,11 @@ pub fn check_against_cluster(
     source_map: &SourceMap,
     today: Option<Date>,
 ) -> CheckResult {
-    check_change(linked, None, state, source_map, today)
+    let options = CheckOptions {
+        state,
+        ..CheckOptions::new(source_map, today)
+    };
+    check_grouped(linked, &options)
 }
 
 /// Like [`check_against_cluster`], but also checks the change from a base revision.
@@ -69,7 +76,12 @@ pub fn check_change(
     source_map: &SourceMap,
     today: Option<Date>,
 ) -> CheckResult {
-    check_packages(linked, change, state, source_map, today, &[])
+    let options = CheckOptions {
+        change,
+        state,
+        ..CheckOptions::new(source_map, today)
+    };
+    check_grouped(linked, &options)
 }
 
 /// Like [`check_change`], and also reports the problems in the packages of a cluster file.
@@ -81,19 +93,34 @@ pub fn check_packages(
     today: Option<Date>,
     problems: &[PackageProblem],
 ) -> CheckResult {
-    let scope = Scope {
-        rules: &Selection::default(),
-        is_cancelled: &|| false,
-        trusts_remote_files: true,
+    let options = CheckOptions {
+        change,
+        state,
+        problems,
+        ..CheckOptions::new(source_map, today)
     };
-    let mut result = check_ungrouped(linked, change, state, source_map, today, problems, scope);
+    check_grouped(linked, &options)
+}
+
+fn check_grouped(linked: &Linked<'_>, options: &CheckOptions<'_>) -> CheckResult {
+    let mut result = check_ungrouped(linked, options);
     group_all(&mut result.findings);
     result
 }
 
-/// The part of a check that its caller needs.
+/// The inputs of a check besides the graph.
 #[derive(Clone, Copy)]
-pub struct Scope<'a> {
+pub struct CheckOptions<'a> {
+    /// The files that the entrypoint's spans refer to.
+    pub source_map: &'a SourceMap,
+    /// The date that decides which `ignore` entries have expired. Without it, none has.
+    pub today: Option<Date>,
+    /// The change from a base revision.
+    pub change: Option<&'a Change<'a>>,
+    /// The state of a cluster, with which the unsuppressed findings are compared.
+    pub state: Option<&'a ClusterState>,
+    /// The problems in the packages of a cluster file.
+    pub problems: &'a [PackageProblem],
     /// The rules to report.
     pub rules: &'a Selection,
     /// Whether the result is no longer needed. It is incomplete once this returns `true`.
@@ -103,29 +130,45 @@ pub struct Scope<'a> {
     pub trusts_remote_files: bool,
 }
 
-impl Scope<'_> {
+impl<'a> CheckOptions<'a> {
+    /// Returns the options for all rules on one revision.
+    pub fn new(source_map: &'a SourceMap, today: Option<Date>) -> Self {
+        static ALL: Selection = Selection::ALL;
+        CheckOptions {
+            source_map,
+            today,
+            change: None,
+            state: None,
+            problems: &[],
+            rules: &ALL,
+            is_cancelled: &|| false,
+            trusts_remote_files: true,
+        }
+    }
+
     /// Whether a rule is selected, or its findings can change those of a selected one.
-    fn needs(&self, rule: &Rule, has_state: bool) -> bool {
-        let selects = |id: &&str| self.rules.contains(id);
-        let mut merged = diagnostics::SYMPTOMS.iter().chain(&diagnostics::CAUSES);
-        let mut readers = REGISTRY.iter().filter(|entry| entry.compares_cluster);
-        selects(&rule.id)
-            || failures::EXPLANATIONS.contains(&rule.id) && selects(&"FL-G008")
-            || merged.clone().any(|id| *id == rule.id) && merged.any(selects)
-            || has_state && readers.any(|entry| selects(&entry.rule.id))
+    fn needs(&self, rule: &Rule) -> bool {
+        let own = properties(rule.id);
+        let mut readers = REGISTRY.iter().filter(|entry| {
+            own.invalid_value.is_some() && entry.properties.invalid_value.is_some()
+                || self.state.is_some() && entry.properties.compares_cluster
+        });
+        self.rules.contains(rule.id)
+            || own.explains_failure && self.rules.contains(BUILD_FAILED)
+            || readers.any(|entry| self.rules.contains(entry.rule.id))
     }
 }
 
-/// Like [`check_packages`], but leaves the grouping of similar findings to the caller.
-pub fn check_ungrouped(
-    linked: &Linked<'_>,
-    change: Option<&Change<'_>>,
-    state: Option<&ClusterState>,
-    source_map: &SourceMap,
-    today: Option<Date>,
-    problems: &[PackageProblem],
-    scope: Scope<'_>,
-) -> CheckResult {
+/// Runs the rules, and leaves the grouping of similar findings to the caller.
+pub fn check_ungrouped(linked: &Linked<'_>, options: &CheckOptions<'_>) -> CheckResult {
+    let CheckOptions {
+        source_map,
+        today,
+        change,
+        state,
+        problems,
+        ..
+    } = *options;
     let config = linked.config;
     let mut used_ignores = vec![false; config.ignore.len()];
     let mut used_comments = Vec::new();
@@ -134,21 +177,23 @@ pub fn check_ungrouped(
         suppression::by_comment(
             findings,
             source_map,
-            scope.trusts_remote_files,
+            options.trusts_remote_files,
             &mut used_comments,
         );
     };
-    let entries = REGISTRY.iter().filter(|entry| !entry.compares_cluster);
+    let entries = REGISTRY
+        .iter()
+        .filter(|entry| !entry.properties.compares_cluster);
     let mut rules: Vec<_> = (entries.map(|entry| entry.rule).enumerate())
-        .filter(|(_, rule)| scope.needs(rule, state.is_some()))
+        .filter(|(_, rule)| options.needs(rule))
         .collect();
     // The slowest work starts first, so that all threads finish at about the same time: inferring
     // the network, and solving the graph, for which the timing rules would wait.
-    rules.sort_by_key(|(_, rule)| (!rule.is_opt_in(), rule.id.starts_with("FL-T")));
+    rules.sort_by_key(|(_, rule)| (!rule.is_opt_in(), rule.evidence == Evidence::Advice));
     let (_, mut found): (_, Vec<_>) = rayon::join(
         || (!linked.world.standalone).then(|| linked.timing()),
         || {
-            (rules.into_iter().take_while(|_| !(scope.is_cancelled)()))
+            (rules.into_iter().take_while(|_| !(options.is_cancelled)()))
                 .par_bridge()
                 .map(|(index, rule)| (index, run_rule(rule, linked, source_map, change, None)))
                 .collect()
@@ -169,14 +214,16 @@ pub fn check_ungrouped(
             state,
             findings: &findings,
         };
-        let entries = REGISTRY.iter().filter(|entry| entry.compares_cluster);
+        let entries = REGISTRY
+            .iter()
+            .filter(|entry| entry.properties.compares_cluster);
         let mut compared = entries
             .flat_map(|entry| run_rule(entry.rule, linked, source_map, None, Some(observed)))
             .collect();
         suppress(&mut compared);
         findings.append(&mut compared);
     }
-    scope.rules.retain(&mut findings);
+    options.rules.retain(&mut findings);
     CheckResult {
         findings,
         timing: if linked.world.standalone {
@@ -208,7 +255,7 @@ fn run_rule<'a>(
         None => sink,
     };
     // Plain manifests have no graph, so only the results of validation apply to them.
-    if linked.world.standalone && !rule.id.starts_with("FL-V") {
+    if linked.world.standalone && !properties(rule.id).validates_objects {
         diagnostics::report(linked, &mut sink);
     } else {
         (rule.check)(linked, &mut sink);

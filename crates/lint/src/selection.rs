@@ -33,6 +33,8 @@ impl UnknownRule {
 }
 
 impl Selection {
+    pub(crate) const ALL: Self = Selection { named: Vec::new() };
+
     /// Selects rules by name or by ID, whose `FL-` is optional. An empty list selects all rules.
     ///
     /// # Errors

@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use model::internal::{Difference, FetchCause, Meaning, Protocol, Unfetched};
 
 use crate::Finding;
+use crate::rules::ids::SOURCE_UNAVAILABLE;
 
 /// Returns the cause and the remedy of a failed request, in words that hold for every source on
 /// its host. Returns `None` if Flux fails too, or if no request was sent.
@@ -72,5 +73,5 @@ fn login(protocol: Protocol, host: &str) -> EcoString {
 
 /// Whether a finding reports a failed request that says nothing about Flux.
 pub fn is_unfetched(finding: &Finding) -> bool {
-    finding.rule == "FL-X001" && finding.cause.is_some()
+    finding.rule == SOURCE_UNAVAILABLE && finding.cause.is_some()
 }

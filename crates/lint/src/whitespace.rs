@@ -3,6 +3,7 @@
 use yaml::SourceMap;
 
 use crate::Finding;
+use crate::rules::ids::BUILD_FAILED;
 
 /// Extends the messages of the findings that such a character explains.
 pub(crate) fn explain(findings: &mut [Finding], source_map: &SourceMap) {
@@ -14,7 +15,7 @@ pub(crate) fn explain(findings: &mut [Finding], source_map: &SourceMap) {
 }
 
 fn hint(finding: &Finding, source_map: &SourceMap) -> Option<String> {
-    let fails_build = finding.rule == "FL-G008";
+    let fails_build = finding.rule == BUILD_FAILED;
     if !fails_build && finding.message.is_ascii() {
         return None;
     }

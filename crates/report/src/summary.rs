@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use anstyle::Style;
+use lint::internal::{Blocking, properties};
 use lint::{Finding, Severity};
 use model::internal::{FetchCause, unfetched};
 use model::{Component, ComponentKind, RenderedEntrypoint, State};
@@ -216,7 +217,7 @@ fn errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
     result.findings.iter().filter(|finding| {
         finding.severity == Severity::Error
             && finding.status != Some(lint::Status::Transition)
-            && !finding.rule.starts_with("FL-O")
+            && !properties(finding.rule).compares_cluster
     })
 }
 
@@ -224,13 +225,17 @@ fn errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
 /// raises to errors block nothing.
 pub(crate) fn blocking_errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
     let is_blocked = result.timing.as_ref().is_none_or(|timing| timing.never > 0);
-    errors(result).filter(move |finding| match finding.rule {
-        _ if !lint::internal::may_block(finding) => false,
-        // These block only the components that wait for the affected object.
-        "FL-R001" | "FL-R002" | "FL-R012" | "FL-R014" => is_blocked,
-        // One of two objects is rejected. The graph blocks neither, because timing decides which.
-        "FL-R021" | "FL-R022" => finding.evidence == lint::Evidence::Authoritative,
-        id => is_blocked || lint::find(id).is_some_and(|rule| rule.severity == Severity::Error),
+    errors(result).filter(move |finding| {
+        let properties = properties(finding.rule);
+        match properties.blocking {
+            _ if !properties.may_block(finding.evidence) => false,
+            Blocking::IfAwaited => is_blocked,
+            Blocking::Race => finding.evidence == lint::Evidence::Authoritative,
+            _ => {
+                is_blocked
+                    || lint::find(finding.rule).is_some_and(|it| it.severity == Severity::Error)
+            }
+        }
     })
 }
 

@@ -2,7 +2,6 @@
 
 mod charts;
 mod externals;
-mod findings;
 mod names;
 mod remote;
 mod render;
@@ -20,7 +19,6 @@ use vfs::Kind;
 use yaml::SourceMap;
 
 pub(crate) use externals::declare_awaited;
-pub(crate) use findings::{adapt_findings, adapt_groups};
 pub(crate) use names::name_instances;
 pub use render::Packages;
 pub(crate) use render::render;

@@ -4,7 +4,7 @@
 use baseline::{Baseline, Matching, Stale};
 use lint::Selection;
 
-use super::deferred::INCOMPLETE_RULES;
+use super::deferred::is_incomplete;
 use crate::Analysis;
 
 impl Analysis {
@@ -14,10 +14,7 @@ impl Analysis {
             return self.record_baseline(previous);
         };
         let kept = Matching::new(previous)
-            .stale(
-                |name| self.is_own(name),
-                |rule| !INCOMPLETE_RULES.contains(&rule),
-            )
+            .stale(|name| self.is_own(name), |rule| !is_incomplete(rule))
             .rest;
         let mut remaining = self.clone();
         remaining.apply_baseline(&kept);
@@ -39,7 +36,7 @@ impl Analysis {
         self.apply_baseline(baseline);
         matching.stale(
             |name| self.is_own(name),
-            |rule| rules.contains(rule) && !INCOMPLETE_RULES.contains(&rule),
+            |rule| rules.contains(rule) && !is_incomplete(rule),
         )
     }
 

@@ -4,24 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use flux::FileCoverage;
+use lint::internal::{NO_EFFECT, UNREACHED_MANIFEST, properties};
 use lint::{Finding, Notice};
 use model::{IgnoredInput, IgnoredReason, RenderedEntrypoint, Unreached};
 use yaml::{SourceMap, Span};
 
 use crate::{Analysis, AnalysisOptions, Snapshot, analysis, notices};
 
-/// The rule that reports unreached manifests.
-const UNREACHED_MANIFEST: &str = "FL-G009";
-/// The IDs and names of the rules whose findings a shard can miss. Whether an image policy marker
-/// has an effect depends on the policies and automations of all entrypoints.
-pub(super) const INCOMPLETE_RULES: [&str; 4] = [
-    UNREACHED_MANIFEST,
-    "unreached-manifest",
-    "FL-R025",
-    "image-marker",
-];
-/// The rule that reports unmatched patches and image entries.
-const NO_EFFECT: &str = "FL-V013";
 /// The start of a suppression comment.
 const COMMENT: &str = "fluxlint: ignore";
 
@@ -57,7 +46,12 @@ pub struct Deferred {
     pub claims: BTreeSet<String>,
 }
 
-/// Whether the `ignore` entry or the comment at `span` names one of [`INCOMPLETE_RULES`].
+/// Whether a shard can miss findings of the rule with this ID or name.
+pub(super) fn is_incomplete(rule: &str) -> bool {
+    lint::find(rule).is_some_and(|rule| properties(rule.id).needs_all_entrypoints)
+}
+
+/// Whether the `ignore` entry or the comment at `span` names a rule that [`is_incomplete`].
 fn suppresses_incomplete_rule(snapshot: &Snapshot, span: Span) -> bool {
     let file = snapshot.source_map().get(span.file);
     let line = (file.as_ref()).and_then(|file| file.line(file.line_column(span.start).0));
@@ -68,7 +62,7 @@ fn suppresses_incomplete_rule(snapshot: &Snapshot, span: Span) -> bool {
     if rules.is_empty() {
         rules = lint::internal::commented_rules(line.unwrap_or_default());
     }
-    rules.iter().any(|rule| INCOMPLETE_RULES.contains(rule))
+    rules.into_iter().any(is_incomplete)
 }
 
 impl Analysis {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::{AnalysisOptions, Error};
+use lint::internal::{BUILD_FAILED, POLICY_GAP};
 use lint::{Finding, Selection, Severity};
 use netpol::Network;
 use netpol::internal::{limit, summaries};
@@ -14,14 +15,12 @@ use crate::commands::rules;
 use crate::output::{self, count};
 use crate::{Outcome, project};
 
-const RULE: &str = "FL-N001";
-
 /// Writes the policies, and prints findings to standard error.
 pub fn run(args: &NetpolArgs, quiet: bool) -> Result<Outcome, Error> {
     let mut project = project::open(&args.repo)?;
     let mut options = AnalysisOptions::default();
     // A failed build is reported too, because its connections are missing from the policies.
-    options.rules = Selection::from_names(&[RULE, "FL-G008"].map(String::from))
+    options.rules = Selection::from_names(&[POLICY_GAP, BUILD_FAILED].map(String::from))
         .map_err(|rule| rules::unknown(&rule))?;
     options.rules.opt_in(project.config_mut());
     let snapshot = project::render(
@@ -45,7 +44,9 @@ pub fn run(args: &NetpolArgs, quiet: bool) -> Result<Outcome, Error> {
         networks = limit_all(&networks, namespace)?;
     }
     let is_listed = |finding: &&Finding| match (&args.namespace, &finding.object) {
-        (Some(namespace), Some(policy)) if finding.rule == RULE => policy.namespace == *namespace,
+        (Some(namespace), Some(policy)) if finding.rule == POLICY_GAP => {
+            policy.namespace == *namespace
+        }
         _ => true,
     };
     let findings: Vec<Vec<_>> = (analysis.results().iter())

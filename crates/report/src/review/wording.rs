@@ -147,11 +147,10 @@ impl Review {
 
     /// Returns the message of a finding with its clusters.
     pub(super) fn message(&self, item: &Item) -> String {
-        match item.rule.as_str() {
-            // An unreached file belongs to no cluster.
-            "FL-G009" => item.message.clone(),
-            _ => format!("{}{}", item.message, self.clusters(&item.entrypoints)),
+        if lint::internal::properties(&item.rule).is_outside_clusters {
+            return item.message.clone();
         }
+        format!("{}{}", item.message, self.clusters(&item.entrypoints))
     }
 
     /// Returns the findings. With `is_short`, those with the same remedy are listed under the first.

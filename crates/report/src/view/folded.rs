@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use lint::internal::{Missed, UNREAD_VALUE, properties};
 use lint::{Finding, Severity};
 
 use crate::Run;
@@ -9,9 +10,6 @@ use crate::format::count;
 
 /// The maximum number of releases that a line names.
 const MAX_NAMES: usize = 3;
-
-/// The name of the rule for Helm values without effect.
-const UNREAD_VALUE: &str = "unread-value";
 
 /// Returns a line for what is assumed to come from outside Git, and one for values without effect.
 pub(crate) fn lines(run: &Run<'_>) -> Vec<String> {
@@ -38,9 +36,9 @@ fn outside(notes: &[&Finding]) -> Option<String> {
             .filter_map(|at| note.details.get(at))
             .collect();
         let cause = note.cause.as_ref().unwrap_or(&note.message);
-        match note.name {
-            "missing-namespace" => namespaces.extend([cause]),
-            "unknown-crd" => groups.extend([cause]),
+        match properties(note.rule).misses {
+            Some(Missed::Namespace) => namespaces.extend([cause]),
+            Some(Missed::ApiGroup) => groups.extend([cause]),
             _ if merged.len() > 1 => objects.extend(merged.iter().map(|it| &it.message)),
             _ => objects.extend([cause]),
         }
@@ -64,7 +62,8 @@ fn outside(notes: &[&Finding]) -> Option<String> {
 }
 
 fn unread_values(notes: &[&Finding]) -> Option<String> {
-    let own = notes.iter().filter(|it| it.name == UNREAD_VALUE);
+    let own = notes.iter().filter(|it| it.rule == UNREAD_VALUE);
+    let rule = own.clone().next()?.name;
     let releases: BTreeSet<_> = own.filter_map(|it| it.components.first()).collect();
     let subject = match releases.len() {
         0 => return None,
@@ -80,7 +79,7 @@ fn unread_values(notes: &[&Finding]) -> Option<String> {
         names.push("…".into());
     }
     Some(format!(
-        "{subject} values without effect: {} (`-v --only {UNREAD_VALUE}` lists them)",
+        "{subject} values without effect: {} (`-v --only {rule}` lists them)",
         names.join(", ")
     ))
 }

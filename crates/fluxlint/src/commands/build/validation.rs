@@ -2,6 +2,7 @@
 
 use engine::{AnalysisOptions, Compilation, Error, Project};
 use lint::Severity;
+use lint::internal::properties;
 use packagespec::Diagnostic;
 use yaml::Span;
 
@@ -22,7 +23,9 @@ pub fn passes(
     // The other rules depend on Flux, or on what else the cluster contains.
     let errors: Vec<_> = analysis
         .findings()
-        .filter(|finding| finding.rule.starts_with("FL-V") && finding.severity == Severity::Error)
+        .filter(|finding| {
+            properties(finding.rule).validates_objects && finding.severity == Severity::Error
+        })
         .collect();
     for finding in &errors {
         let mut error = Diagnostic::error(

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use config::Spanned;
 use engine::{Analysis, AnalysisOptions, Manifest, Project};
+use lint::internal::BUILD_FAILED;
 use lint::{SecretMask, Severity};
 use yaml::{ErrorKind, FileId, Limits};
 
@@ -13,8 +14,6 @@ use super::repository::{Analysed, Document, MAX_BUFFER_MIB};
 use super::survey::{Role, is_yaml};
 use super::text::{line_at, without_bom};
 
-/// The rule that reports malformed YAML in a whole analysis.
-const BUILD_FAILED: &str = "FL-G008";
 /// The size above which validating a file twice would delay the whole analysis noticeably.
 const MAX_EARLY_BYTES: usize = 128 << 10;
 

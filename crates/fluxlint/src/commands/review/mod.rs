@@ -194,7 +194,7 @@ impl Reviewer<'_> {
                 Some(object) => part.accepted.push(object),
                 // The race ends by itself, and a running cluster has the webhook already.
                 None if counts
-                    && finding.rule == "FL-R008"
+                    && lint::internal::properties(finding.rule).is_transient
                     && finding.rebuild_only
                     && !finding.is_existing() =>
                 {

@@ -7,6 +7,7 @@ use ecow::{EcoString, eco_format};
 use link::{Keys, Linked, Phase, Requirement, ResourceRef};
 use yaml::Span;
 
+use crate::package_advice::{ADD_DEPENDENCY, PackageAdvice};
 use crate::sink::FindingBuilder;
 use crate::{
     Evidence, FindingSource, Rule, Severity, Sink, container_contract, dependency, phrases,
@@ -21,6 +22,10 @@ pub(crate) const RULE: Rule = Rule {
     summary: "the repository does not provide what a component's contract requires",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::HelpFor(|finding| {
+    (finding.rebuild_only && finding.cause.is_none()).then(|| ADD_DEPENDENCY.into())
+});
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     // Several contracts of a component may repeat a requirement.

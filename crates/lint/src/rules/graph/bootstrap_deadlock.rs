@@ -8,6 +8,7 @@ use rustc_hash::FxHashMap;
 
 use crate::deadlock::{Advice, Planner, is_reported_elsewhere};
 use crate::key::names_in;
+use crate::package_advice::PackageAdvice;
 use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
@@ -20,6 +21,11 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a dependency cycle prevents components from becoming ready on an empty cluster",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::Help(
+    "remove an entry of `requires` or a use of an output in this cycle, or move the object that is \
+     waited for to a package of its own",
+);
 
 /// The maximum number of findings that carry the fix of one plan, which grows with their number.
 const MAX_FIXED: usize = 8;

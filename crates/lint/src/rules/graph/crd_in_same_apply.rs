@@ -5,6 +5,7 @@ use link::{Cause, Export, Import, Linked};
 use model::Spec;
 
 use crate::deadlock::own_templated_crd;
+use crate::package_advice::PackageAdvice;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -16,6 +17,9 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a component applies a CRD together with its custom resources",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice =
+    PackageAdvice::Help("move the CRD to a package of its own, and add that to `needs`");
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for (at, component) in linked.world.components.iter().enumerate() {

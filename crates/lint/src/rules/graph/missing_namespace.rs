@@ -8,6 +8,7 @@ use link::{Cause, ClusterResourceRef, Import, Linked, ResourceRef};
 use model::Component;
 use rustc_hash::FxHashMap;
 
+use crate::package_advice::{ADD_IMPORT, PackageAdvice};
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -19,6 +20,15 @@ pub(crate) const RULE: Rule = Rule {
     summary: "an object is applied to a namespace that is never created",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::HelpFor(|finding| {
+    // A finding that suggests another name has no external.
+    let remedy = match finding.external {
+        Some(_) => "add the Namespace to `resources`",
+        None => "correct the spelling of the namespace, or add it to `resources`",
+    };
+    Some(format!("{remedy}; if {ADD_IMPORT}").into())
+});
 
 /// The maximum number of components listed in notes.
 const MAX_LISTED: usize = 6;

@@ -5,6 +5,7 @@ use ecow::{EcoString, eco_format};
 use link::{Event, Linked, Phase};
 use model::Object;
 
+use crate::package_advice::PackageAdvice;
 use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -17,6 +18,9 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a namespaced object has no namespace, and its Kustomization has no `targetNamespace`",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice =
+    PackageAdvice::Help("set `metadata.namespace` in the template");
 
 /// The maximum number of further objects listed in notes.
 const MAX_LISTED: usize = 8;

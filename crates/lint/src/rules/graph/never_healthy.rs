@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::internal::{self, Stall};
 use link::{Event, Linked, Phase};
 
+use crate::package_advice::PackageAdvice;
 use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -16,6 +17,18 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a component waits for an object whose spec keeps it from becoming healthy",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::HelpFor(|finding| {
+    let help = match finding.object.as_ref()?.kind.as_str() {
+        "Deployment" => "remove `paused`, or set `readyWhen` on the resource",
+        "PersistentVolumeClaim" => {
+            "mount the claim in a workload of the same package, or use a StorageClass without \
+             `volumeBindingMode: WaitForFirstConsumer`"
+        }
+        _ => return None,
+    };
+    Some(help.into())
+});
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for found in internal::unhealthy(linked) {

@@ -9,6 +9,7 @@ use rustc_hash::FxHashSet;
 use validation::internal::is_slip;
 
 use crate::deadlock::is_reported_elsewhere;
+use crate::package_advice::PackageAdvice;
 use crate::suggest::nearest;
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
@@ -21,6 +22,13 @@ pub(crate) const RULE: Rule = Rule {
     summary: "no component installs the CRD of a custom resource",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::HelpFor(|finding| {
+    // A finding that suggests another name has no external, and keeps its advice.
+    let help = "add an instance of its operator; if the CRD is installed elsewhere, add a `crdRef` \
+                to `resources`";
+    finding.external.as_ref().map(|_| help.into())
+});
 
 /// The maximum number of components listed in notes.
 const MAX_LISTED: usize = 4;

@@ -6,6 +6,7 @@ use model::Reference;
 
 use crate::fix::Proposal;
 use crate::grouping::Grouping;
+use crate::package_advice::PackageAdvice;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, dependency, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -17,6 +18,11 @@ pub(crate) const RULE: Rule = Rule {
     summary: "an object may be applied before the webhook that intercepts it answers",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::Help(
+    "list the webhook's resource or instance in `requires` of this resource, or exclude the object \
+     with a selector",
+);
 
 /// Groups findings by the component that serves the webhook, and by severity.
 pub(crate) const GROUPING: Grouping = Grouping {

@@ -5,6 +5,7 @@ use ecow::eco_format;
 use link::{Deployed, Linked, apply_policy, is_hook, items_at};
 use yaml::Node;
 
+use crate::package_advice::PackageAdvice;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -16,6 +17,11 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a manifest sets a field that another controller also writes",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::HelpFor(|finding| {
+    let help = "remove the field from the template, or from a chart with `values` or `patches`";
+    (finding.severity > Severity::Info).then(|| help.into())
+});
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for scaler in linked.autoscalers() {

@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::internal::{Escalation, escalation};
 use link::{ApiRequest, Event, Linked, Phase, field_span};
 
+use crate::package_advice::PackageAdvice;
 use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -16,6 +17,9 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a component's ServiceAccount may not apply its objects",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice =
+    PackageAdvice::Help("bind a role with these permissions to the account that Flux uses");
 
 /// The number of forbidden requests that get a note.
 const MAX_NOTES: usize = 5;

@@ -7,6 +7,7 @@ use rustc_hash::FxHashSet;
 use crate::correction::{Correction, Site, Witnesses, written};
 use crate::fix::Proposal;
 use crate::misspelt_name::context;
+use crate::package_advice::{ADD_DEPENDENCY, PackageAdvice};
 use crate::reference_hints::is_unique;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, dependency, phrases};
 
@@ -19,6 +20,11 @@ pub(crate) const RULE: Rule = Rule {
     summary: "an in-cluster address names a Service that is missing or not ordered",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::HelpFor(|finding| {
+    // With one component, the Service does not exist at all.
+    (finding.components.len() > 1).then(|| ADD_DEPENDENCY.into())
+});
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let mut is_ordered = linked.ordering();

@@ -7,6 +7,7 @@ use link::Linked;
 use model::{Component, Identity, Object, Problem};
 use yaml::{Node, Span, Value};
 
+use crate::package_advice::PackageAdvice;
 use crate::premise::Premise;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
@@ -19,6 +20,9 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a variable is applied literally, because its Kustomization performs no substitution",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice =
+    PackageAdvice::Help("declare the value in `config`, and read it as `${config.NAME}`");
 
 /// The maximum number of further objects listed in notes.
 const MAX_LISTED: usize = 6;

@@ -3,6 +3,7 @@
 use ecow::eco_format;
 use link::Linked;
 
+use crate::package_advice::PackageAdvice;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -14,6 +15,11 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a bootstrap can take longer than `timing.maxBootstrapBound` allows",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::Help(
+    "remove entries of `requires` on the path that `fluxlint timing` shows, or raise the budget in \
+     the fluxlint configuration",
+);
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let (Some(timing), Some(budget)) = (

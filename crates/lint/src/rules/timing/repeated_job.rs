@@ -5,6 +5,7 @@ use link::{Linked, apply_policy};
 use model::{Component, Object, Reference};
 use yaml::Node;
 
+use crate::package_advice::PackageAdvice;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -16,6 +17,10 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a Job is deleted after it finishes, so Flux runs it again at every interval",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::Help(
+    "remove `ttlSecondsAfterFinished` (from a chart with `patches`), or use a CronJob",
+);
 
 const SECOND: u64 = 1_000_000_000;
 /// The TTL up to which a health check may miss the completed Job. Health is polled every five

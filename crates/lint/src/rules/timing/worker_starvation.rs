@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::internal::QueueRemedy;
 use link::{Linked, Workers};
 
+use crate::package_advice::PackageAdvice;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, legacy, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -15,6 +16,9 @@ pub(crate) const RULE: Rule = Rule {
     summary: "health checks occupy so many controller workers that other components have to queue",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice =
+    PackageAdvice::Help("raise `--concurrent` of kustomize-controller, or use `fluxlint deploy`");
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let Some(timing) = linked.timing() else {

@@ -1,5 +1,6 @@
 //! FL-D002: a change modifies an immutable field.
 
+use crate::package_advice::PackageAdvice;
 use crate::{Evidence, FindingSource, Rule, Severity};
 
 pub(crate) const RULE: Rule = Rule {
@@ -11,3 +12,19 @@ pub(crate) const RULE: Rule = Rule {
     summary: "a change modifies an immutable field",
     check: crate::diagnostics::report,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::HelpFor(|finding| {
+    // The advice for these kinds is to keep the pods or the data, and names nothing of Flux.
+    let keeps_advice = finding.object.as_ref().is_some_and(|object| {
+        matches!(
+            object.kind.as_str(),
+            "StatefulSet"
+                | "PersistentVolumeClaim"
+                | "PersistentVolume"
+                | "CustomResourceDefinition"
+        )
+    });
+    let help = "keep the old value; if the object holds no data, the annotation \
+                `kix.run/recreate: \"true\"` replaces it";
+    (!keeps_advice).then(|| help.into())
+});

@@ -9,6 +9,7 @@ use transition::internal::{may_hold_data, renames_only_chart, unapplied_mark};
 use transition::{Fate, Pair, reinstall_reason};
 
 use crate::change::{keep_annotation, omitted, pitfall, summarise};
+use crate::package_advice::PackageAdvice;
 use crate::removal::{annotate_command, flux};
 use crate::{Change, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -21,6 +22,11 @@ pub(crate) const RULE: Rule = Rule {
     summary: "an object moves away from a component that deletes it",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::Help(
+    "for a renamed instance, add its former name to `lifecycle.renamed` of the cluster file; \
+     otherwise annotate the objects with `kix.run/holds-data: \"true\"` in an earlier change",
+);
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let Some(change) = sink.change() else { return };

@@ -6,6 +6,7 @@ use ecow::eco_format;
 use link::Linked;
 use link::internal::Waiters;
 
+use crate::package_advice::PackageAdvice;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -17,6 +18,10 @@ pub(crate) const RULE: Rule = Rule {
     summary: "an awaited DaemonSet gets a new pod template, but replaces pods only on deletion",
     check,
 };
+
+pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::Help(
+    "use `RollingUpdate`, delete the pods after the merge, or set `readyWhen` on the resource",
+);
 
 const TEMPLATE: &[&str] = &["spec", "template"];
 const STRATEGY: &[&str] = &["spec", "updateStrategy", "type"];
