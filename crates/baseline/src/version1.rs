@@ -42,5 +42,5 @@ pub(crate) fn group_size(entry: &Entry) -> usize {
 
 /// Iterates over the names in an entry's message.
 pub(crate) fn quoted(entry: &Entry) -> impl Iterator<Item = &str> {
-    entry.message.split('`').skip(1).step_by(2)
+    model::internal::message::quoted(&entry.message)
 }

@@ -127,14 +127,17 @@ impl Project {
             .collect();
         let (mut charts, mut files) = Default::default();
         let unstored = flux::internal::Unstored::default();
-        let extras = flux::internal::Extras {
-            cache: (cache.builds(), self.secret_values(options)),
-            unstored: &unstored,
+        let walk = flux::internal::WalkOptions {
+            controller_args: args,
+            directories: &selection.directories,
+            progress,
+            cache: Some((cache.builds(), self.secret_values(options))),
+            unstored: Some(&unstored),
             scanned: options.scanned.as_deref(),
             is_cancelled: &|| options.cancellation.is_stopped(),
             builds_inactive: options.builds_inactive,
             stand_ins: Some(&options.stand_ins).filter(|it| !it.is_empty()),
-            compared_secrets: &options.compared_secrets,
+            compared_secrets: Some(&options.compared_secrets),
             is_comparison: options.is_comparison,
             is_shard: plan.as_ref().and_then(Plan::entrypoints).is_some(),
             entrypoints: &own_settings,
@@ -146,20 +149,12 @@ impl Project {
                 &settings,
                 source_map,
                 configs.of_mut(file),
-                extras,
-                progress,
+                walk,
             ),
             None => pool::install(|| {
                 let repository;
-                (repository, charts, files) = flux::internal::render_with_charts(
-                    tree,
-                    source_map,
-                    &settings,
-                    args,
-                    &selection.directories,
-                    extras,
-                    progress,
-                );
+                (repository, charts, files) =
+                    flux::internal::render_with(tree, source_map, &settings, walk);
                 for config in configs.iter_mut() {
                     packages::declare_awaited(&repository, &mut config.externals);
                 }

@@ -80,7 +80,7 @@ pub mod internal {
     pub use crate::entrypoint::owners::{Scanned, owners};
     pub use crate::files::{Address, ComponentFiles, FileLog, Listings, Publication, publications};
     pub use crate::mirror::open_index;
-    pub use crate::walk::{Extras, StandIns, render_with_charts, with_new_addresses};
+    pub use crate::walk::{StandIns, WalkOptions, render_with, with_new_addresses};
     pub use model::internal::{FetchCause, FetchError};
 
     /// The patterns that source-controller excludes from a Git source that has none of its own.

@@ -137,7 +137,7 @@ pub(crate) fn names_in(phrase: &str) -> EcoString {
 }
 
 pub(crate) fn quoted(text: &str) -> Vec<&str> {
-    text.split('`').skip(1).step_by(2).collect()
+    model::internal::message::quoted(text).collect()
 }
 
 /// Returns `namespace/name`, or `name` for an object without a namespace.

@@ -73,7 +73,7 @@ pub(crate) fn merge(
             .report([0], problem.message.as_str())
             .key(problem.code)
             .at(problem.span);
-        for name in problem.message.split('`').skip(1).step_by(2) {
+        for name in model::internal::message::quoted(&problem.message) {
             report = report.key(name);
         }
         if !problem.is_error {

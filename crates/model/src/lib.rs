@@ -22,6 +22,7 @@ mod json_patch;
 mod key;
 mod kind;
 mod lease;
+mod message;
 mod object;
 mod placeholder;
 mod problem;
@@ -91,4 +92,9 @@ pub mod internal {
         display_path, without_placeholders,
     };
     pub use crate::variables::VariableUse;
+
+    /// The parts of a message.
+    pub mod message {
+        pub use crate::message::{Part, parts, quoted};
+    }
 }

@@ -5,6 +5,7 @@ use std::collections::{HashMap, HashSet};
 use ecow::EcoString;
 use lint::{Finding, Severity};
 use model::ComponentKey;
+use model::internal::message::{Part, parts};
 
 use crate::order::{LocatedFinding, compare};
 
@@ -120,40 +121,36 @@ impl<'a> DuplicateKey<'a> {
     }
 }
 
-/// The key by which similar findings are grouped. The message omits the component and object
-/// names.
+/// The key by which similar findings are grouped.
 #[derive(PartialEq, Eq, Hash)]
 struct SimilarityKey<'a> {
     rule: &'a str,
     severity: Severity,
     is_existing: bool,
-    message: String,
+    /// The cause, or else the message with a constant for the names of its component and object.
+    parts: Vec<Part<'a>>,
 }
 
 impl<'a> SimilarityKey<'a> {
     fn of(finding: &'a Finding) -> Self {
-        let mut message = finding
-            .cause
-            .as_ref()
-            .unwrap_or(&finding.message)
-            .to_string();
-        let mut erase = |name: String| {
-            if finding.cause.is_none() {
-                message = message.replace(&format!("`{name}`"), "`*`");
+        let mut subjects = Vec::new();
+        if finding.cause.is_none() {
+            subjects.extend(finding.components.first().map(ToString::to_string));
+            if let Some(object) = &finding.object {
+                subjects.push(format!("{}/{}", object.namespace, object.name));
+                subjects.push(object.name.to_string());
             }
+        }
+        let generalise = |part| match part {
+            Part::Quoted(name) if subjects.iter().any(|it| it == name) => Part::Quoted("*"),
+            part => part,
         };
-        if let Some(component) = finding.components.first() {
-            erase(component.to_string());
-        }
-        if let Some(object) = &finding.object {
-            erase(format!("{}/{}", object.namespace, object.name));
-            erase(object.name.to_string());
-        }
+        let text = finding.cause.as_ref().unwrap_or(&finding.message);
         SimilarityKey {
             rule: finding.rule,
             severity: finding.severity,
             is_existing: finding.is_existing(),
-            message,
+            parts: parts(text).map(generalise).collect(),
         }
     }
 }

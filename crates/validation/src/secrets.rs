@@ -52,7 +52,7 @@ fn mask(entrypoint: &RenderedEntrypoint, diagnostic: &mut Diagnostic, secrets: &
     if secrets.iter().all(|matcher| matcher.is_empty()) {
         return;
     }
-    let quoted = diagnostic.message.split('`').skip(1).step_by(2);
+    let quoted = model::internal::message::quoted(&diagnostic.message);
     let mut names: Vec<_> = (quoted.filter(|name| !name.contains(' ')))
         .map(str::to_owned)
         .collect();

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use ecow::EcoString;
 use lint::Finding;
+use model::internal::message::{Part, parts};
 use model::{ComponentKey, ComponentKind, RenderedEntrypoint};
 
 /// Rewrites the prose of findings on the trees of a cluster file. Their keys stay.
@@ -43,20 +44,25 @@ fn describe(key: &ComponentKey) -> Option<String> {
 
 /// Replaces the names in backticks that have a phrase, together with a preceding kind.
 fn replace_quoted(text: &str, phrases: &HashMap<String, String>) -> EcoString {
-    let (mut result, mut rest) = (EcoString::new(), text);
-    while let Some((before, quoted)) = rest.split_once('`')
-        && let Some((name, after)) = quoted.split_once('`')
-    {
-        let parts = match phrases.get(name) {
-            // Flux's source has the same name as the root.
-            Some(phrase) if !before.ends_with("Repository ") => {
-                [before.trim_end_matches("Kustomization "), phrase]
+    let (mut result, mut before) = (EcoString::new(), "");
+    for part in parts(text) {
+        match part {
+            Part::Wording(wording) => before = wording,
+            Part::Quoted(name) => {
+                let before = std::mem::take(&mut before);
+                // Flux's source has the same name as the root.
+                let phrase = phrases
+                    .get(name)
+                    .filter(|_| !before.ends_with("Repository "));
+                result.push_str(&match phrase {
+                    Some(phrase) => {
+                        format!("{}{phrase}", before.trim_end_matches("Kustomization "))
+                    }
+                    None => format!("{before}`{name}`"),
+                });
             }
-            _ => [&rest[..rest.len() - after.len()], ""],
-        };
-        parts.into_iter().for_each(|part| result.push_str(part));
-        rest = after;
+        }
     }
-    result.push_str(rest);
+    result.push_str(before);
     result
 }

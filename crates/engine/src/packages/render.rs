@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use config::Config;
 use ecow::EcoString;
-use flux::internal::Extras;
+use flux::internal::WalkOptions;
 use flux::{SecretValues, Settings};
 use lint::PackageProblem;
 use model::{Fault, Problem, Rendered, Repository, State};
@@ -16,7 +16,7 @@ use vfs::{Memory, Recorder, Tree};
 use yaml::{Origin, SourceMap, Span};
 
 use super::{compile, externals};
-use crate::{Project, RenderObserver, pool};
+use crate::{Project, pool};
 
 /// The directory of the generated tree.
 const DIRECTORY: &str = "generated";
@@ -74,8 +74,7 @@ pub(crate) fn render(
     settings: &Settings,
     source_map: Arc<SourceMap>,
     config: &mut Config,
-    extras: Extras<'_>,
-    progress: RenderObserver<'_>,
+    walk: WalkOptions<'_>,
 ) -> (Repository, Packages) {
     let recorder = Recorder::new(project.tree().clone());
     let compilation = compile(
@@ -111,23 +110,21 @@ pub(crate) fn render(
         secrets: Settings::from_config(config).secrets,
         ..settings.clone()
     };
-    let args = config.controllers.effective_args();
-    let extras = Extras {
-        cache: (extras.cache.0, SecretValues::Required),
+    let walk = WalkOptions {
+        controller_args: config.controllers.effective_args(),
+        directories: &[],
+        cache: walk.cache.map(|(cache, _)| (cache, SecretValues::Required)),
         builds_inactive: false,
         stand_ins: None,
         entrypoints: &[],
-        ..extras
+        ..walk
     };
     let (mut repository, ..) = pool::install(|| {
-        flux::internal::render_with_charts(
+        flux::internal::render_with(
             Tree::new(memory.unwrap_or_default()),
             compilation.source_map,
             &settings,
-            args,
-            &[],
-            extras,
-            progress,
+            walk,
         )
     });
     repository.texts = yaml::internal::with_origins(&repository.texts, |file| {

@@ -65,14 +65,7 @@ pub fn render(
     settings: &Settings,
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {
-    render_with_args(
-        tree,
-        source_map,
-        settings,
-        config::ControllerArgs::default(),
-        &[],
-        progress,
-    )
+    render_with(tree, source_map, settings, WalkOptions::new(progress)).0
 }
 
 /// Like [`render`], with controller arguments that are set outside the repository.
@@ -87,9 +80,12 @@ pub fn render_with_args(
     directories: &[EcoString],
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {
-    let mut workspace = Workspace::new(tree.clone(), source_map, settings);
-    workspace.controller_args = controller_args;
-    render_workspace(tree, workspace, (None, None), directories, progress).0
+    let options = WalkOptions {
+        controller_args,
+        directories,
+        ..WalkOptions::new(progress)
+    };
+    render_with(tree, source_map, settings, options).0
 }
 
 /// Like [`render_with_args`], and reuses the builds in `cache` whose inputs are unchanged.
@@ -104,18 +100,27 @@ pub fn render_cached(
     (cache, secret_values): (&BuildCache, SecretValues),
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> Repository {
-    let mut workspace = Workspace::new(tree.clone(), source_map, settings);
-    workspace.controller_args = controller_args;
-    workspace.use_cache(cache, &cache.unstored, secret_values);
-    render_workspace(tree, workspace, (None, None), directories, progress).0
+    let options = WalkOptions {
+        controller_args,
+        directories,
+        cache: Some((cache, secret_values)),
+        ..WalkOptions::new(progress)
+    };
+    render_with(tree, source_map, settings, options).0
 }
 
-/// Further options of [`render_with_charts`].
-pub struct Extras<'a> {
+/// The options of [`render_with`].
+pub struct WalkOptions<'a> {
+    /// The arguments of the controllers that are set outside the repository.
+    pub controller_args: config::ControllerArgs,
+    /// The normalised paths of the directories whose entrypoints are rendered too.
+    pub directories: &'a [EcoString],
+    /// Receives the progress, from multiple threads.
+    pub progress: &'a (dyn Fn(Progress<'_>) + Sync),
     /// The builds to reuse.
-    pub cache: (&'a BuildCache, SecretValues),
-    /// Receives the builds that the cache's store lacks.
-    pub unstored: &'a Unstored,
+    pub cache: Option<(&'a BuildCache, SecretValues)>,
+    /// Receives the builds that the cache's store lacks. By default, the cache keeps them.
+    pub unstored: Option<&'a Unstored>,
     /// Whether the result is no longer needed. It is incomplete once this returns `true`.
     pub is_cancelled: &'a (dyn Fn() -> bool + Sync),
     /// An earlier search for entrypoints. It is ignored if it is of another tree.
@@ -125,7 +130,7 @@ pub struct Extras<'a> {
     /// The objects of components that cannot be built.
     pub stand_ins: Option<&'a StandIns>,
     /// The releases that need the values of their Secrets, even if these are optional.
-    pub compared_secrets: &'a BTreeSet<ComponentKey>,
+    pub compared_secrets: Option<&'a BTreeSet<ComponentKey>>,
     /// Whether other jobs render the remaining entrypoints.
     pub is_shard: bool,
     /// Whether a root's manifest declares it even if it looks like a template or an add-on.
@@ -134,42 +139,70 @@ pub struct Extras<'a> {
     pub entrypoints: &'a [(EcoString, Settings)],
 }
 
-/// Like [`render_cached`], and also returns the means to render each release again, and the files
-/// that each component reads.
-pub fn render_with_charts(
+impl<'a> WalkOptions<'a> {
+    /// Returns the options of a plain render.
+    pub fn new(progress: &'a (dyn Fn(Progress<'_>) + Sync)) -> Self {
+        WalkOptions {
+            controller_args: config::ControllerArgs::default(),
+            directories: &[],
+            progress,
+            cache: None,
+            unstored: None,
+            is_cancelled: &|| false,
+            scanned: None,
+            builds_inactive: false,
+            stand_ins: None,
+            compared_secrets: None,
+            is_shard: false,
+            is_comparison: false,
+            entrypoints: &[],
+        }
+    }
+}
+
+/// Renders a repository. Also returns the means to render each release again, and the files that
+/// each component reads.
+pub fn render_with(
     tree: Tree,
     source_map: Arc<SourceMap>,
     settings: &Settings,
-    controller_args: config::ControllerArgs,
-    directories: &[EcoString],
-    extras: Extras<'_>,
-    progress: &(dyn Fn(Progress<'_>) + Sync),
+    options: WalkOptions<'_>,
 ) -> (Repository, Charts, FileLog) {
     // Builds refer to a substitution by its index, so one list has those of all entrypoints.
     let mut combined = settings.clone();
-    for (_, own) in extras.entrypoints {
+    for (_, own) in options.entrypoints {
         let added = (own.substitutions.iter()).filter(|it| !settings.substitutions.contains(it));
         combined.substitutions.extend(added.cloned());
     }
     let mut workspace = Workspace::new(tree.clone(), source_map, &combined);
     workspace.shared_settings = settings;
-    workspace.entrypoint_settings = extras.entrypoints;
-    workspace.controller_args = controller_args;
-    workspace.builds_inactive = extras.builds_inactive;
-    workspace.compared_secrets = Some(extras.compared_secrets);
-    workspace.is_shard = extras.is_shard;
-    workspace.is_comparison = extras.is_comparison;
-    workspace.is_cancelled = extras.is_cancelled;
-    workspace.use_cache(extras.cache.0, extras.unstored, extras.cache.1);
-    let scanned = (extras.scanned).filter(|scanned| workspace.adopt(&scanned.artifacts));
+    workspace.entrypoint_settings = options.entrypoints;
+    workspace.controller_args = options.controller_args;
+    workspace.builds_inactive = options.builds_inactive;
+    workspace.compared_secrets = options.compared_secrets;
+    workspace.is_shard = options.is_shard;
+    workspace.is_comparison = options.is_comparison;
+    workspace.is_cancelled = options.is_cancelled;
+    if let Some((cache, secret_values)) = options.cache {
+        workspace.use_cache(
+            cache,
+            options.unstored.unwrap_or(&cache.unstored),
+            secret_values,
+        );
+    }
+    let scanned = options
+        .scanned
+        .filter(|scanned| workspace.adopt(&scanned.artifacts));
     let rendered = render_workspace(
         tree,
         workspace,
-        (scanned, extras.stand_ins),
-        directories,
-        progress,
+        (scanned, options.stand_ins),
+        options.directories,
+        options.progress,
     );
-    crate::cache::keep_files(extras.cache.0, &rendered.0.texts);
+    if let Some((cache, _)) = options.cache {
+        crate::cache::keep_files(cache, &rendered.0.texts);
+    }
     rendered
 }
 

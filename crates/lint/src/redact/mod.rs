@@ -48,7 +48,7 @@ pub fn redact_findings(mut findings: Vec<Finding>, source_map: &SourceMap) -> Ve
 fn secrets(finding: &Finding, secret_span: &SecretSpan) -> Vec<String> {
     let details = finding.details.iter().map(|detail| &detail.message);
     let messages = details.chain([&finding.message]).chain(&finding.help);
-    let quoted = messages.flat_map(|text| text.split('`').skip(1).step_by(2));
+    let quoted = messages.flat_map(|text| model::internal::message::quoted(text));
     let quoted = quoted.chain(finding.key_names());
     // Long quotations are truncated with an ellipsis.
     let quoted = quoted.map(|text| text.trim_end_matches('…'));
