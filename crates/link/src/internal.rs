@@ -18,10 +18,10 @@ pub use crate::types::broken_reference::Declared;
 pub use crate::types::fields::has_value;
 pub use crate::types::missing::{Doubt, Gap, Guess, Missing, Slip, Suspect, Suspicion};
 pub use crate::types::runtime::{Escalation, MissingKey, Stall, Unhealthy};
-pub use crate::types::stored::stored_assumption;
 pub use crate::types::timing::QueueRemedy;
 use crate::{
-    ApiRequest, BrokenReference, ClusterResourceRef, Export, Import, Linked, ProviderEvidence,
+    ApiRequest, AssumptionBasis, BrokenReference, ClusterResourceRef, Export, Import, Linked,
+    ProviderEvidence,
 };
 
 /// Like [`Linked::validated`], with all inputs. `validate` runs beside the first steps.
@@ -77,6 +77,20 @@ pub fn is_root_guessed(linked: &Linked<'_>) -> bool {
 /// Whether there is a base revision, and the cluster that runs it lacks a resource.
 pub fn is_added(linked: &Linked<'_>, resource: &ClusterResourceRef) -> bool {
     linked.additions.contains(resource)
+}
+
+/// Returns the category with an [`AssumptionBasis::name`].
+pub fn assumption_basis(name: &str) -> Option<AssumptionBasis> {
+    let all = [
+        AssumptionBasis::Platform,
+        AssumptionBasis::GuessedRoot,
+        AssumptionBasis::Credentials,
+        AssumptionBasis::Webhook,
+        AssumptionBasis::Bootstrap,
+        AssumptionBasis::Unrendered,
+        AssumptionBasis::Operator,
+    ];
+    all.into_iter().find(|basis| basis.name() == name)
 }
 
 /// Whether the assumed provider is a component or one of its objects.

@@ -3,47 +3,38 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use link::Assumption;
-use model::{Component, RenderedEntrypoint, State};
-use yaml::SourceMap;
-
 use crate::coverage::Coverage;
-use crate::document::directory;
 use crate::format::{abridge, clean, count};
+use crate::resolved::{Assumption, Component, Entrypoint, Report};
 use crate::summary::{bootstrap, components};
-use crate::{EntrypointResult, Run, validated};
+use crate::validated;
 
 /// Renders the details, followed by an empty line.
-pub(crate) fn details(run: &Run<'_>, coverage: &Coverage, assumptions: &[&Assumption]) -> String {
-    let (mut out, source_map) = (String::new(), &run.repository.texts);
-    crate::assumptions::write(&mut out, assumptions, source_map);
-    let several = run.repository.worlds.len() > 1;
-    for (rendered, result) in run.repository.worlds.iter().zip(&run.judged) {
+pub(crate) fn details(report: &Report, assumptions: &[&Assumption]) -> String {
+    let mut out = String::new();
+    crate::assumptions::write(&mut out, assumptions);
+    let several = report.entrypoints.len() > 1;
+    for own in &report.entrypoints {
         if several {
-            let guessed = if rendered.guessed { " (guessed)" } else { "" };
-            let name = directory(&rendered.entrypoint);
-            let _ = writeln!(out, "{}{guessed}:", clean(&name));
+            let guessed = if own.is_guessed { " (guessed)" } else { "" };
+            let _ = writeln!(out, "{}{guessed}:", clean(&own.name()));
         }
         let indent = if several { "  " } else { "" };
-        for line in entrypoint(rendered, result, source_map) {
+        for line in entrypoint(own) {
             let _ = writeln!(out, "{indent}{line}");
         }
     }
-    gaps(&mut out, coverage);
-    externals(&mut out, &run.judged);
-    let entrypoints = count(run.judged.len(), "entrypoint");
-    let seconds = run.elapsed.as_secs_f64();
+    gaps(&mut out, &report.coverage);
+    externals(&mut out, &report.entrypoints);
+    let entrypoints = count(report.entrypoints.len(), "entrypoint");
+    let seconds = report.elapsed.as_secs_f64();
     let _ = writeln!(out, "checked {entrypoints} in {seconds:.2} s\n");
     out
 }
 
 /// Describes what was rendered and assumed for an entrypoint.
-fn entrypoint(
-    rendered: &RenderedEntrypoint,
-    result: &EntrypointResult,
-    source_map: &SourceMap,
-) -> Vec<String> {
-    if rendered.standalone {
+fn entrypoint(rendered: &Entrypoint) -> Vec<String> {
+    if rendered.is_standalone {
         return Vec::from_iter(validated::without_schema(rendered, true));
     }
     let mut lines = vec![components(&rendered.components)];
@@ -51,9 +42,9 @@ fn entrypoint(
         lines.push(format!("  not rendered: {number} × {}", abridge(&reason)));
     }
     lines.extend(validated::without_schema(rendered, true));
-    lines.extend(bootstrap(rendered, result, true).map(|text| format!("bootstrap: {text}")));
+    lines.extend(bootstrap(rendered, true).map(|text| format!("bootstrap: {text}")));
     for assumed in &rendered.assumptions {
-        let at = source_map.location(assumed.span);
+        let at = assumed.location.as_ref();
         let at = at.map(|at| format!(" [{}:{}]", clean(&at.file), at.line));
         let message = clean(&assumed.message);
         lines.push(format!("assumed: {message}{}", at.unwrap_or_default()));
@@ -82,7 +73,7 @@ fn gaps(out: &mut String, coverage: &Coverage) {
 }
 
 /// Writes the number of `externals` entries, and those that no entrypoint uses.
-fn externals(out: &mut String, results: &[EntrypointResult]) {
+fn externals(out: &mut String, results: &[Entrypoint]) {
     let counts = results.iter().map(|result| result.externals);
     let (Some((first, rest)), Some(fewest), Some(most @ 1..)) =
         (results.split_first(), counts.clone().min(), counts.max())
@@ -102,7 +93,7 @@ fn externals(out: &mut String, results: &[EntrypointResult]) {
             rest.iter()
                 .all(|other| other.unused_externals.contains(unused))
         })
-        .map(|unused| clean(&unused.what))
+        .map(|unused| clean(&unused.message))
         .collect();
     if !unused.is_empty() {
         let _ = write!(out, ", unused: {}", abridge(&unused.join(", ")));
@@ -114,7 +105,7 @@ fn externals(out: &mut String, results: &[EntrypointResult]) {
 fn unrendered_reasons(components: &[Component]) -> Vec<(String, usize)> {
     let mut reasons: BTreeMap<String, usize> = BTreeMap::new();
     for component in components {
-        if let State::Opaque(reason) | State::Partial(_, reason) = &component.state {
+        if let Some(reason) = component.gap() {
             *reasons.entry(reason.to_string()).or_default() += 1;
         }
     }

@@ -1,14 +1,11 @@
 //! Builds the JSON report of a run.
 
-use lint::{Detail, Evidence, Finding, FindingSource, Fix, Severity};
-use model::{Component, Problem, RenderedEntrypoint, State};
-use yaml::SourceMap;
+use lint::{Evidence, FindingSource, Severity};
 
 use crate::Run;
-use crate::coverage::Coverage;
 use crate::graph::labels::truncate;
-use crate::json::*;
-use crate::order::{LocatedFinding, locate_sorted};
+use crate::json::{self, *};
+use crate::resolved::{Component, Detail, Entrypoint, Finding, Inputs, Notice, Report};
 
 /// The maximum length of `notRendered`, which can quote every schema violation of a chart.
 const MAX_REASON_CHARS: usize = 500;
@@ -39,40 +36,23 @@ pub fn json_with_shard(
     impacts: &[impact::Impact],
     shard: Option<crate::ShardResult>,
 ) -> String {
-    render(run, &Coverage::default(), assumptions, impacts, shard)
+    let inputs = Inputs {
+        assumptions,
+        impacts,
+        ..Inputs::of(run)
+    };
+    render(&Report::new(&inputs), shard)
 }
 
-/// Renders the run with the given coverage.
-pub fn render(
-    run: &Run<'_>,
-    coverage: &Coverage,
-    assumptions: &[&[link::Assumption]],
-    impacts: &[impact::Impact],
-    shard: Option<crate::ShardResult>,
-) -> String {
-    let mut document = Document::of(run);
-    document.shard = shard;
-    for (entrypoint, impact) in document.entrypoints.iter_mut().zip(impacts) {
-        entrypoint.impact = Some(impact.clone());
-    }
-    for (entrypoint, assumptions) in document.entrypoints.iter_mut().zip(assumptions) {
-        for link::Assumption {
-            claim, evidence, ..
-        } in *assumptions
-        {
-            let (file, line) = evidence.location(&run.repository.texts).unzip();
-            entrypoint.assumptions.push(NoticeResult {
-                basis: Some(evidence.basis.name().into()),
-                message: format!("{claim}: {}", evidence.reason),
-                file: file.map(String::from),
-                line,
-            });
-        }
-    }
-    let document = Report {
-        document,
-        not_checked: coverage.clone(),
-        flux_objects: coverage.1,
+/// Renders a report, with the section that identifies a shard.
+pub fn render(report: &Report, shard: Option<crate::ShardResult>) -> String {
+    let document = json::Report {
+        document: Document {
+            shard,
+            ..document(report)
+        },
+        not_checked: report.coverage.clone(),
+        flux_objects: report.coverage.1,
     };
     // Serialising plain structs of strings and numbers into memory cannot fail.
     let mut text = serde_json::to_string_pretty(&document).unwrap_or_default();
@@ -84,59 +64,63 @@ pub fn render(
 pub fn json_schema() -> serde_json::Value {
     let settings = schemars::generate::SchemaSettings::draft2020_12().for_serialize();
     let generator = settings.into_generator();
-    let schema = generator.into_root_schema_for::<Report>();
+    let schema = generator.into_root_schema_for::<json::Report>();
     schema.to_value()
 }
 
 impl Document {
     /// Builds the document for a run.
     pub fn of(run: &Run<'_>) -> Document {
-        let source_map = &run.repository.texts;
-        let worlds = run.repository.worlds.iter().zip(&run.judged);
-        Document {
-            version: run.version.into(),
-            schema_version: SCHEMA_VERSION,
-            elapsed_ms: u64::try_from(run.elapsed.as_millis()).unwrap_or(u64::MAX),
-            entrypoints: worlds.map(|(w, j)| entrypoint(w, j, source_map)).collect(),
-            notices: (run.notices.iter())
-                .map(|notice| notice_at(&notice.message, notice.span, source_map))
-                .collect(),
-            shard: None,
-        }
+        document(&Report::of(run))
     }
 }
 
-fn entrypoint(
-    rendered: &RenderedEntrypoint,
-    result: &lint::EntrypointResult,
-    source_map: &SourceMap,
-) -> EntrypointResult {
+fn document(report: &Report) -> Document {
+    let entrypoints = report.entrypoints.iter().enumerate();
+    let entrypoints = entrypoints.map(|(index, own)| entrypoint(own, report.impacts.get(index)));
+    Document {
+        version: report.version.clone(),
+        schema_version: SCHEMA_VERSION,
+        elapsed_ms: u64::try_from(report.elapsed.as_millis()).unwrap_or(u64::MAX),
+        entrypoints: entrypoints.collect(),
+        notices: report.notices.iter().map(notice).collect(),
+        shard: None,
+    }
+}
+
+fn entrypoint(entrypoint: &Entrypoint, impact: Option<&impact::Impact>) -> EntrypointResult {
+    let assumed = entrypoint.assumed_resources.iter().map(|assumed| {
+        let (file, line) = assumed.location.clone().unzip();
+        NoticeResult {
+            basis: Some(assumed.basis.name().into()),
+            message: format!("{}: {}", assumed.claim, assumed.reason),
+            file,
+            line,
+        }
+    });
+    let components = entrypoint
+        .components
+        .iter()
+        .filter(|_| !entrypoint.is_standalone);
     EntrypointResult {
-        entrypoint: directory(&rendered.entrypoint),
-        kube_release: result.kube_release.as_ref().map(ToString::to_string),
-        objects_without_schema: validation::missing_schemas(rendered)
+        entrypoint: entrypoint.name(),
+        kube_release: entrypoint.kube_release.as_ref().map(ToString::to_string),
+        objects_without_schema: entrypoint.objects_without_schema(),
+        assumptions: entrypoint
+            .assumptions
             .iter()
-            .map(|kind| kind.objects)
-            .sum(),
-        assumptions: (rendered.assumptions.iter())
-            .map(|assumed| notice_at(&assumed.message, Some(assumed.span), source_map))
+            .map(notice)
+            .chain(assumed)
             .collect(),
-        converges: crate::summary::blocking_errors(result).next().is_none(),
+        converges: crate::summary::blocking_errors(entrypoint).next().is_none(),
         externals: ExternalsResult {
-            entries: result.externals,
-            unused: (result.unused_externals.iter())
-                .map(|unused| notice_at(&unused.what, Some(unused.span), source_map))
-                .collect(),
+            entries: entrypoint.externals,
+            unused: entrypoint.unused_externals.iter().map(notice).collect(),
         },
-        findings: (locate_sorted(&result.findings, source_map).iter())
-            .map(|located| finding(located, source_map))
-            .collect(),
-        timing: result.timing.as_ref().map(timing),
-        impact: None,
-        components: (rendered.components.iter())
-            .filter(|_| !rendered.standalone)
-            .map(|component_| component(component_, rendered))
-            .collect(),
+        findings: entrypoint.findings.iter().map(finding).collect(),
+        timing: entrypoint.timing.as_ref().map(timing),
+        impact: impact.cloned(),
+        components: components.map(component).collect(),
     }
 }
 
@@ -145,84 +129,53 @@ pub(crate) fn directory(path: &str) -> String {
     if path.is_empty() { "." } else { path }.into()
 }
 
-pub(crate) fn notice_at(
-    message: &str,
-    span: Option<yaml::Span>,
-    source_map: &SourceMap,
-) -> NoticeResult {
-    let location = span.and_then(|span| source_map.location(span));
+pub(crate) fn notice(notice: &Notice) -> NoticeResult {
     NoticeResult {
         basis: None,
-        message: message.into(),
-        file: location.as_ref().map(|at| at.file.to_string()),
-        line: location.map(|at| at.line),
+        message: notice.message.to_string(),
+        file: notice.location.as_ref().map(|at| at.file.to_string()),
+        line: notice.location.as_ref().map(|at| at.line),
     }
 }
 
-pub(crate) fn finding(located: &LocatedFinding<'_>, source_map: &SourceMap) -> FindingResult {
-    let Finding {
-        rule,
-        name,
-        severity,
-        evidence,
-        source,
-        entrypoint,
-        components,
-        object,
-        span: _,
-        message,
-        details,
-        help,
-        fix,
-        external: _,
-        key: _,
-        rebuild_only,
-        status,
-        cause: _,
-        members: _,
-    } = located.finding;
-    let components: Vec<String> = components.iter().map(ToString::to_string).collect();
-    let location = located.location.as_ref();
+pub(crate) fn finding(finding: &Finding) -> FindingResult {
+    let components: Vec<String> = finding.components.iter().map(ToString::to_string).collect();
+    let location = finding.location.as_ref();
+    let fixes = finding.fix.iter().cloned().map(|fix| FixResult {
+        file: fix.file,
+        start: fix.start,
+        end: fix.end,
+        text: fix.text,
+    });
     FindingResult {
-        rule: (*rule).into(),
-        name: (*name).into(),
-        severity: (*severity).into(),
-        evidence: (*evidence).into(),
-        source: (*source).into(),
-        entrypoint: directory(entrypoint),
+        rule: finding.rule.into(),
+        name: finding.name.into(),
+        severity: finding.severity.into(),
+        evidence: finding.evidence.into(),
+        source: finding.source.into(),
+        entrypoint: directory(&finding.entrypoint),
         component: components.first().cloned().unwrap_or_default(),
         components,
-        object: object.as_ref().map(ToString::to_string),
+        object: finding.object.as_ref().map(ToString::to_string),
         file: location.map(|at| at.file.to_string()),
         line: location.map(|at| at.line),
         column: location.map(|at| at.column),
-        message: message.to_string(),
-        detail: details.iter().map(|d| detail(d, source_map)).collect(),
-        help: help.as_ref().map(ToString::to_string),
-        fix: fix.iter().filter_map(|f| fix_of(f, source_map)).collect(),
-        existing: status.map(|status| status == lint::Status::Existing),
-        scope: rebuild_only.then(|| "bootstrap".into()),
+        message: finding.message.to_string(),
+        detail: finding.details.iter().map(detail).collect(),
+        help: finding.help.as_ref().map(ToString::to_string),
+        fix: fixes.collect(),
+        existing: finding.status.map(|_| finding.is_existing()),
+        scope: finding.rebuild_only.then(|| "bootstrap".into()),
     }
 }
 
-fn detail(detail: &Detail, source_map: &SourceMap) -> DetailResult {
-    let location = detail.span.and_then(|span| source_map.location(span));
+fn detail(detail: &Detail) -> DetailResult {
     DetailResult {
         message: detail.message.to_string(),
-        file: location.as_ref().map(|at| at.file.to_string()),
-        line: location.map(|at| at.line),
+        file: detail.location.as_ref().map(|at| at.file.to_string()),
+        line: detail.location.as_ref().map(|at| at.line),
         component: detail.component.as_ref().map(ToString::to_string),
     }
-}
-
-fn fix_of(fix: &Fix, source_map: &SourceMap) -> Option<FixResult> {
-    let location = source_map.location(fix.span)?;
-    Some(FixResult {
-        file: location.file.to_string(),
-        start: location.span.start,
-        end: location.span.end,
-        text: fix.text.to_string(),
-    })
 }
 
 pub(crate) fn timing(timing: &link::Timing) -> TimingResult {
@@ -249,57 +202,26 @@ pub(crate) fn timing(timing: &link::Timing) -> TimingResult {
     }
 }
 
-fn component(component: &Component, rendered: &RenderedEntrypoint) -> ComponentResult {
-    let parent = component.parents.first();
-    let parent = parent.and_then(|index| rendered.components.get(*index));
-    let path = component.path().map(ToString::to_string);
-    let mode = component.key.kind.renderer();
-    let source = component.source.as_ref();
+fn component(component: &Component) -> ComponentResult {
+    let inputs = &component.inputs;
+    let source = inputs.source.as_ref();
     ComponentResult {
         component: component.key.to_string(),
-        parent: parent.map(|parent| parent.key.to_string()),
-        cluster: Some(component.cluster.to_string()).filter(|cluster| !cluster.is_empty()),
+        parent: inputs.parent.as_ref().map(ToString::to_string),
+        cluster: Some(inputs.cluster.to_string()).filter(|cluster| !cluster.is_empty()),
         source: source.map(|s| format!("{}/{}/{}", s.kind, s.namespace, s.name)),
-        path,
-        render_mode: component.is_rendered().then(|| mode.into()),
-        suspended: component.suspended,
+        path: inputs.path.as_ref().map(ToString::to_string),
+        render_mode: component
+            .is_rendered()
+            .then(|| component.key.kind.renderer().into()),
+        suspended: component.is_suspended,
         rendered: component.is_rendered(),
-        objects: component.objects().len(),
-        not_rendered: match &component.state {
-            State::Opaque(reason) | State::Partial(_, reason) => {
-                Some(truncate(reason, MAX_REASON_CHARS))
-            }
-            _ => None,
-        },
-        error: match &component.state {
-            State::Failed(_) => Some(failure(component)),
-            _ => None,
-        },
+        objects: component.objects,
+        not_rendered: component
+            .gap()
+            .map(|reason| truncate(reason, MAX_REASON_CHARS)),
+        error: inputs.error.clone(),
     }
-}
-
-/// Returns a one-line reason why Flux will fail to render the component.
-fn failure(component: &Component) -> String {
-    let cause = component.problems.iter().find_map(|problem| match problem {
-        Problem::PathMissing { path, .. } => Some(format!("{path}: no such directory")),
-        Problem::Build { message, .. } => Some(message.to_string()),
-        Problem::UndefinedVariable { name, strict, .. } => {
-            strict.then(|| format!("variable not set: {name}"))
-        }
-        Problem::MissingSubstituteSource { reference } => {
-            Some(format!("{} {} not found", reference.kind, reference.name))
-        }
-        Problem::UnsupportedExpression { message, .. }
-        | Problem::SubstitutedTextInvalid { message, .. } => Some(message.to_string()),
-        Problem::InvalidVariableName { name, .. } => {
-            Some(format!("`{name}` is not a valid variable name"))
-        }
-        Problem::EncryptedWithoutDecryption { object, .. } => Some(format!(
-            "{object} is encrypted, but `spec.decryption` is not set"
-        )),
-        _ => None,
-    });
-    cause.unwrap_or_else(|| "rendering failed".into())
 }
 
 impl From<Severity> for SeverityName {

@@ -1,6 +1,5 @@
 //! Source excerpts for findings.
 
-use std::collections::HashMap;
 use std::ops::Range;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
@@ -8,30 +7,16 @@ use lint::SecretMask;
 use lint::Severity;
 use lint::internal::is_untyped_document;
 use serde::{Deserialize, Serialize};
-use yaml::{FileId, Location, Origin, SourceFile, SourceMap, Span};
+use yaml::{SourceFile, Span};
 
 use crate::format::clean;
+use crate::resolved::Location;
 
 /// The number of lines searched above a location for its enclosing keys.
 const CONTEXT_LINES: u32 = 12;
 
 /// Longer lines, as in minified files, are not shown.
 const LINE_LIMIT: usize = 100_000;
-
-/// The name of the virtual file that [`attach`] adds.
-const ATTACHMENT: &str = "<stored excerpts>";
-
-/// The file, start and end of a span.
-type SpanKey = [u32; 3];
-
-/// Renders source excerpts with secret values masked.
-pub(crate) struct Excerpts<'a> {
-    source_map: &'a SourceMap,
-    masks: HashMap<FileId, SecretMask>,
-    /// Present if the source map has excerpts in place of the contents of its files.
-    stored: Option<HashMap<SpanKey, Excerpt>>,
-    renderer: Renderer,
-}
 
 /// The masked lines at a location.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -40,87 +25,51 @@ pub(crate) struct Excerpt {
     above: Vec<String>,
     /// The indices of the enclosing keys in `above`.
     keys: Vec<usize>,
-    line: String,
+    pub line: String,
     /// The bytes of `line` to underline.
     marked: Range<usize>,
     /// Whether a part of `line` is masked.
-    is_masked: bool,
+    pub is_masked: bool,
 }
 
-/// Adds the excerpts to a source map whose files have no content.
-pub(crate) fn attach<'a>(source_map: &SourceMap, all: impl Iterator<Item = (Span, &'a Excerpt)>) {
-    let all = Vec::from_iter(all.map(|(span, excerpt)| (span_key(span), excerpt)));
-    // Serialising strings and numbers into memory cannot fail.
-    let text = serde_json::to_string(&all).unwrap_or_default();
-    source_map.add_virtual(ATTACHMENT, text, Origin::Whole(Span::NONE));
+/// Renders the excerpt for a location, without a trailing newline.
+pub(crate) fn quote(location: &Location, severity: Severity, renderer: &Renderer) -> String {
+    let Some(excerpt) = location.excerpt() else {
+        let (name, line, column) = (clean(&location.file), location.line, location.column);
+        return format!("  --> {name}:{line}:{column}");
+    };
+    let text = excerpt.render(location, severity, renderer);
+    text.trim_end_matches('\n').into()
 }
 
-fn attached(source_map: &SourceMap) -> Option<HashMap<SpanKey, Excerpt>> {
-    let mut files = source_map.files().into_iter();
-    let file = files.find(|file| file.origin.is_some() && file.name == ATTACHMENT)?;
-    let all: Vec<(SpanKey, Excerpt)> = serde_json::from_str(&file.text).ok()?;
-    Some(all.into_iter().collect())
-}
+impl Excerpt {
+    /// Returns the lines at a span that starts in the line `number`, unless they must not be shown.
+    pub fn new(file: &SourceFile, span: Span, number: u32) -> Option<Self> {
+        struct Mask(SecretMask);
 
-fn span_key(span: Span) -> SpanKey {
-    [span.file.0, span.start, span.end]
-}
-
-impl<'a> Excerpts<'a> {
-    /// Creates an excerpt renderer for the files in `source_map`.
-    pub fn new(source_map: &'a SourceMap, renderer: Renderer) -> Self {
-        Excerpts {
-            source_map,
-            masks: HashMap::new(),
-            stored: attached(source_map),
-            renderer,
-        }
-    }
-
-    /// Renders the excerpt for a location, without a trailing newline.
-    pub fn at(&mut self, location: &Location, severity: Severity) -> Option<String> {
-        self.source_map.get(location.span.file)?;
-        let Some(excerpt) = self.get(location) else {
-            let (name, line, column) = (clean(&location.file), location.line, location.column);
-            return Some(format!("  --> {name}:{line}:{column}"));
-        };
-        let text = excerpt.render(location, severity, &self.renderer);
-        Some(text.trim_end_matches('\n').into())
-    }
-
-    /// Returns the location's line, and whether part of it is masked.
-    pub fn line(&mut self, location: &Location) -> Option<(String, bool)> {
-        (self.get(location)).map(|excerpt| (excerpt.line, excerpt.is_masked))
-    }
-
-    /// Returns the lines at a location, unless they must not be shown.
-    pub fn get(&mut self, location: &Location) -> Option<Excerpt> {
-        if let Some(stored) = &self.stored {
-            return stored.get(&span_key(location.span)).cloned();
-        }
-        let file = self.source_map.get(location.span.file)?;
-        let raw = file.line(location.line)?;
-        if raw.len() > LINE_LIMIT || is_untyped_document(&file, location.span) {
+        let raw = file.line(number)?;
+        if raw.len() > LINE_LIMIT || is_untyped_document(file, span) {
             return None;
         }
-        let mask = self.masks.entry(location.span.file);
-        let mask = mask.or_insert_with(|| SecretMask::new(&file.name, &file.text));
-        let masked =
-            |number: u32| mask.apply(number as usize - 1, file.line(number).unwrap_or_default());
-        let keys = enclosing(&file, location.line);
-        let first = keys.first().copied().unwrap_or(location.line);
-        let (line, hidden) = masked(location.line);
+        let mask = yaml::internal::derived(file, || Mask(SecretMask::new(&file.name, &file.text)));
+        let masked = |at: u32| {
+            mask.0
+                .apply(at as usize - 1, file.line(at).unwrap_or_default())
+        };
+        let keys = enclosing(file, number);
+        let first = keys.first().copied().unwrap_or(number);
+        let (line, hidden) = masked(number);
+        let line_start = file.line_starts().get(number as usize - 1).copied();
+        let offset = |at: u32| at.saturating_sub(line_start.unwrap_or(span.start)) as usize;
         Some(Excerpt {
-            above: (first..location.line).map(|at| masked(at).0).collect(),
+            above: (first..number).map(|at| masked(at).0).collect(),
             keys: keys.iter().map(|key| (key - first) as usize).collect(),
-            marked: marked(&file, location, raw, &line, hidden),
+            marked: marked(offset(span.start)..offset(span.end), raw, &line, hidden),
             line,
             is_masked: hidden.is_some(),
         })
     }
-}
 
-impl Excerpt {
     /// Redacts the lines, and empties those that [`Excerpt::render`] folds away.
     pub fn for_storage(mut self, redact: &dyn Fn(&str) -> String) -> Self {
         let last = self.above.len();
@@ -171,18 +120,8 @@ fn level(severity: Severity) -> Level<'static> {
 }
 
 /// Returns the byte range to underline. It is empty only at the end of the line.
-fn marked(
-    file: &SourceFile,
-    location: &Location,
-    raw: &str,
-    line: &str,
-    hidden: Option<usize>,
-) -> Range<usize> {
-    let starts = file.line_starts();
-    let line_start = starts.get(location.line as usize - 1).copied();
-    let line_start = line_start.unwrap_or(location.span.start);
-    let start = location.span.start.saturating_sub(line_start) as usize;
-    let end = location.span.end.saturating_sub(line_start) as usize;
+fn marked(span: Range<usize>, raw: &str, line: &str, hidden: Option<usize>) -> Range<usize> {
+    let Range { start, end } = span;
     // Underline only the first line of a multi-line span.
     let end = end.min(raw.trim_end().len());
     let (start, end) = match hidden {

@@ -2,37 +2,51 @@
 
 use std::fmt::Write;
 
+use model::{ComponentKey, Identity};
 use sha2::{Digest, Sha256};
 
-use crate::group::Group;
+use crate::resolved::{Finding, Location};
 
-/// Hashes the finding's rule, file, object and key. Positions and wording are not included, so
-/// the result survives moved lines and reworded messages. A nonzero `occurrence` distinguishes
-/// findings that would otherwise collide.
-pub(crate) fn fingerprint(group: &Group<'_>, file: Option<&str>, occurrence: usize) -> String {
-    let finding = group.first.finding;
-    let mut parts = vec![finding.rule.to_owned()];
-    let mut add = |part: &str| parts.push(lint::internal::hashable(finding, part).into());
-    match file {
-        Some(file) => add(file),
-        None => add(&finding
-            .components
-            .first()
-            .map(ToString::to_string)
-            .unwrap_or_default()),
+/// What identifies a finding among those of its rule. It has no positions and no wording, so it
+/// survives moved lines and reworded messages.
+#[derive(Clone)]
+pub(crate) struct Key {
+    /// The file or else the component, and the object.
+    subjects: Vec<String>,
+    /// The names that the rule gives.
+    pub names: Vec<String>,
+}
+
+impl Key {
+    pub fn new(
+        location: Option<&Location>,
+        component: Option<&ComponentKey>,
+        object: Option<&Identity>,
+        names: Vec<String>,
+    ) -> Self {
+        let mut subjects = vec![match location {
+            Some(location) => location.file.to_string(),
+            None => component.map(ToString::to_string).unwrap_or_default(),
+        }];
+        subjects.extend(object.map(ToString::to_string));
+        Key { subjects, names }
     }
-    if let Some(object) = &finding.object {
-        add(&object.to_string());
+
+    /// Replaces the secrets in every part.
+    pub fn mask(&mut self, mask: impl Fn(&str) -> String) {
+        for part in self.subjects.iter_mut().chain(&mut self.names) {
+            *part = mask(part);
+        }
     }
-    let names = finding.key_names();
-    match names.is_empty() {
-        true => add(&finding.opaque_key()),
-        false => names.into_iter().for_each(&mut add),
-    }
-    if occurrence > 0 {
-        parts.push(occurrence.to_string());
-    }
-    digest(parts.iter().map(String::as_str))
+}
+
+/// Hashes the rule and key of a finding. A nonzero `occurrence` distinguishes findings that would
+/// otherwise collide.
+pub(crate) fn fingerprint(finding: &Finding, occurrence: usize) -> String {
+    let occurrence = (occurrence > 0).then(|| occurrence.to_string());
+    let Key { subjects, names } = &finding.key;
+    let parts = subjects.iter().chain(names).chain(&occurrence);
+    digest([finding.rule].into_iter().chain(parts.map(String::as_str)))
 }
 
 /// Hashes a list of strings to 64 hexadecimal digits.

@@ -3,37 +3,28 @@
 use std::collections::BTreeSet;
 
 use lint::internal::Fixability;
-use yaml::SourceMap;
 
 use crate::format::count;
 use crate::group::SimilarFindings;
 use crate::view::View;
 
 /// Returns the line, unless nothing has a fix. The fixes are not proved, so some may be refused.
-pub(crate) fn line(
-    groups: &[SimilarFindings<'_>],
-    view: &View<'_>,
-    source_map: &SourceMap,
-) -> Option<String> {
+pub(crate) fn line(groups: &[SimilarFindings<'_>], view: &View<'_>) -> Option<String> {
     view.fixes?;
     let (mut safe, mut hidden, mut guesses) = (0, 0, 0);
     let mut files = BTreeSet::new();
     let all = groups
         .iter()
         .flat_map(|it| it.others.iter().chain([&it.first]));
-    for finding in all.map(|group| group.first.finding) {
+    for finding in all.map(|group| group.first) {
         match finding.members.iter().map(|it| it.fixability).max() {
             _ if finding.is_existing() => {}
             Some(Fixability::Safe) => {
                 safe += 1;
                 hidden += usize::from(view.fold(finding).is_some());
-                let edited = finding
-                    .fix
-                    .iter()
-                    .filter_map(|it| source_map.get(it.span.file));
-                files.extend(edited.map(|file| file.name.clone()));
+                files.extend(finding.fix.iter().map(|fix| &fix.file));
             }
-            Some(Fixability::Unsafe) if view.allows_guess(finding) => guesses += 1,
+            Some(Fixability::Unsafe) if view.lists_guess(finding.into()) => guesses += 1,
             _ => {}
         }
     }

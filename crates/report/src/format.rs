@@ -43,6 +43,11 @@ pub(crate) fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{plural}")
 }
 
+/// Formats a value of strings and numbers as JSON with a trailing newline.
+pub(crate) fn pretty_json(value: &serde_json::Value) -> String {
+    format!("{value:#}\n")
+}
+
 /// Formats nanoseconds as a short duration: `45s`, `12m30s`, `1h05m`.
 pub fn duration(nanos: u64) -> String {
     let seconds = nanos / 1_000_000_000;

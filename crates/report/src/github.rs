@@ -3,13 +3,12 @@
 use std::fmt::Write;
 
 use lint::Severity;
-use yaml::SourceMap;
 
 use crate::Run;
-use crate::coverage::Coverage;
 use crate::entry::{Entry, MapPath, count_severity, entries};
 use crate::escape::{github_log, github_message, github_property};
 use crate::format::{clean, count};
+use crate::resolved::Report;
 use crate::status::{breakdown, is_hidden, labelled_name};
 use crate::text::{format_location, format_note, severity_name};
 
@@ -24,37 +23,36 @@ pub fn github(run: &Run<'_>, verbose: bool) -> String {
 
 /// Like [`github`], for a run in a subdirectory of the Git repository.
 pub fn github_with_paths(run: &Run<'_>, verbose: bool, paths: MapPath<'_>) -> String {
-    render(run, &Coverage::default(), verbose, paths)
+    render(&Report::of(run), verbose, paths)
 }
 
-/// Renders the run with the given coverage.
-pub fn render(run: &Run<'_>, coverage: &Coverage, verbose: bool, paths: MapPath<'_>) -> String {
-    let source_map = &run.repository.texts;
-    let entries = entries(run);
+/// Renders a report.
+pub fn render(report: &Report, verbose: bool, paths: MapPath<'_>) -> String {
+    let entries = entries(report);
     let mut out = String::new();
     let mut overflow: Vec<&Entry<'_>> = Vec::new();
     let shown = entries
         .iter()
-        .filter(|entry| verbose || !is_hidden(entry.finding()));
+        .filter(|entry| verbose || !is_hidden(entry.finding().into()));
     let (existing, new): (Vec<_>, Vec<_>) = shown.partition(|entry| entry.finding().is_existing());
     for severity in [Severity::Error, Severity::Warning, Severity::Info] {
         let of = new.iter();
         let of = of.filter(|entry| entry.finding().severity == severity);
         for (at, entry) in of.enumerate() {
             match at < MAX_ANNOTATIONS {
-                true => annotation(&mut out, entry, source_map, paths),
+                true => annotation(&mut out, entry, paths),
                 false => overflow.push(entry),
             }
         }
     }
-    for notice in &run.notices {
+    for notice in &report.notices {
         let _ = writeln!(out, "note: {}", github_log(&notice.message));
     }
     if !overflow.is_empty() {
         let more = count(overflow.len(), "more finding");
         let _ = writeln!(out, "::group::{more} over GitHub's annotation limit");
         for entry in overflow {
-            log(&mut out, entry, source_map);
+            log(&mut out, entry);
         }
         out.push_str("::endgroup::\n");
     }
@@ -65,7 +63,7 @@ pub fn render(run: &Run<'_>, coverage: &Coverage, verbose: bool, paths: MapPath<
             count(existing.len(), "existing finding")
         );
         for entry in existing {
-            log(&mut out, entry, source_map);
+            log(&mut out, entry);
         }
         out.push_str("::endgroup::\n");
     }
@@ -73,52 +71,65 @@ pub fn render(run: &Run<'_>, coverage: &Coverage, verbose: bool, paths: MapPath<
         count(count_severity(&entries, Severity::Error), "error"),
         count(count_severity(&entries, Severity::Warning), "warning"),
     );
-    let gaps = coverage
+    let gaps = report
+        .coverage
         .line()
         .map(|line| format!("; {line}"))
         .unwrap_or_default();
     let _ = writeln!(
         out,
         "fluxlint: {errors}, {warnings}{}{gaps}",
-        breakdown(run)
+        breakdown(&entries)
     );
     out
 }
 
-fn annotation(out: &mut String, entry: &Entry<'_>, source_map: &SourceMap, paths: MapPath<'_>) {
-    let finding = entry.finding();
-    let command = match finding.severity {
-        Severity::Error => "error",
-        Severity::Warning => "warning",
-        Severity::Info => "notice",
-    };
-    let title = format!("{} {}", finding.rule, labelled_name(finding));
-    let _ = write!(out, "::{command} ");
-    if let Some(location) = &entry.location {
-        let _ = write!(
-            out,
-            "file={},line={},col={},",
-            github_property(&paths(&location.file)),
-            location.line,
-            location.column
-        );
+/// A workflow command that annotates a file, or the job.
+pub(crate) struct Annotation<'a> {
+    pub severity: Severity,
+    /// The path, the line and the column.
+    pub position: Option<(String, u32, Option<u32>)>,
+    pub title: &'a str,
+    pub message: &'a str,
+}
+
+impl Annotation<'_> {
+    pub fn write(&self, out: &mut String) {
+        out.push_str(match self.severity {
+            Severity::Error => "::error ",
+            Severity::Warning => "::warning ",
+            Severity::Info => "::notice ",
+        });
+        if let Some((path, line, column)) = &self.position {
+            let _ = write!(out, "file={},line={line},", github_property(path));
+            out.extend(column.map(|column| format!("col={column},")));
+        }
+        let (title, message) = (github_property(self.title), github_message(self.message));
+        let _ = writeln!(out, "title={title}::{message}");
     }
+}
+
+fn annotation(out: &mut String, entry: &Entry<'_>, paths: MapPath<'_>) {
+    let finding = entry.finding();
     let mut message = clean(&finding.message).into_owned();
     for detail in &finding.details {
-        let _ = write!(message, "\n- {}", format_note(detail, source_map));
+        let _ = write!(message, "\n- {}", format_note(detail));
     }
     if let Some(help) = &finding.help {
         let _ = write!(message, "\nHelp: {}", clean(help));
     }
-    let _ = writeln!(
-        out,
-        "title={}::{}",
-        github_property(&title),
-        github_message(&message)
-    );
+    let annotation = Annotation {
+        severity: finding.severity,
+        position: finding
+            .site()
+            .map(|at| (paths(&at.file), at.line, Some(at.column))),
+        title: &format!("{} {}", finding.rule, labelled_name(finding)),
+        message: &message,
+    };
+    annotation.write(out);
 }
 
-fn log(out: &mut String, entry: &Entry<'_>, source_map: &SourceMap) {
+fn log(out: &mut String, entry: &Entry<'_>) {
     let finding = entry.finding();
     let severity = severity_name(finding.severity);
     let line = format!(
@@ -128,11 +139,11 @@ fn log(out: &mut String, entry: &Entry<'_>, source_map: &SourceMap) {
         finding.message
     );
     let _ = writeln!(out, "{}", github_log(&line));
-    if let Some(location) = &entry.location {
+    if let Some(location) = finding.site() {
         let _ = writeln!(out, "  --> {}", github_log(&format_location(location)));
     }
     for detail in &finding.details {
-        let _ = writeln!(out, "  - {}", github_log(&format_note(detail, source_map)));
+        let _ = writeln!(out, "  - {}", github_log(&format_note(detail)));
     }
     if let Some(help) = &finding.help {
         let _ = writeln!(out, "  help: {}", github_log(help));

@@ -3,16 +3,17 @@
 use std::collections::{HashMap, HashSet};
 
 use ecow::EcoString;
-use lint::{Finding, Severity};
+use lint::Severity;
 use model::ComponentKey;
 use model::internal::message::{Part, parts};
 
-use crate::order::{LocatedFinding, compare};
+use crate::order::{compare, position};
+use crate::resolved::{Finding, Report};
 
 /// A finding merged with its duplicates from other entrypoints and components.
 pub(crate) struct Group<'a> {
     /// The first occurrence.
-    pub first: LocatedFinding<'a>,
+    pub first: &'a Finding,
     /// All affected components, starting with the first occurrence's primary component.
     pub components: Vec<&'a ComponentKey>,
     /// All entrypoints, in order.
@@ -30,7 +31,7 @@ pub(crate) struct SimilarFindings<'a> {
 impl<'a> SimilarFindings<'a> {
     /// Returns the first finding.
     pub fn finding(&self) -> &'a Finding {
-        self.first.first.finding
+        self.first.first
     }
 
     /// Returns the number of findings.
@@ -40,11 +41,11 @@ impl<'a> SimilarFindings<'a> {
 }
 
 /// Sorts and deduplicates findings, then groups similar ones.
-pub(crate) fn similar_groups(findings: Vec<LocatedFinding<'_>>) -> Vec<SimilarFindings<'_>> {
+pub(crate) fn similar_groups(report: &Report) -> Vec<SimilarFindings<'_>> {
     let mut similar_groups: Vec<SimilarFindings<'_>> = Vec::new();
     let mut by_key: HashMap<SimilarityKey<'_>, usize> = HashMap::new();
-    for group in groups(findings) {
-        let key = SimilarityKey::of(group.first.finding);
+    for group in groups(report) {
+        let key = SimilarityKey::of(group.first);
         let at = *by_key.entry(key).or_insert(similar_groups.len());
         match similar_groups.get_mut(at) {
             Some(similar) => similar.others.push(group),
@@ -58,23 +59,23 @@ pub(crate) fn similar_groups(findings: Vec<LocatedFinding<'_>>) -> Vec<SimilarFi
 }
 
 /// Sorts findings and merges those with the same rule, severity, location and message.
-pub(crate) fn groups(mut findings: Vec<LocatedFinding<'_>>) -> Vec<Group<'_>> {
-    findings.sort_by(compare);
+pub(crate) fn groups(report: &Report) -> Vec<Group<'_>> {
+    let mut findings = Vec::from_iter(report.findings());
+    findings.sort_by(|a, b| compare(a, b));
     let mut groups: Vec<Group<'_>> = Vec::new();
     let mut by_content: HashMap<DuplicateKey<'_>, usize> = HashMap::new();
     let (mut components, mut entrypoints) = (HashSet::new(), HashSet::new());
-    for located in findings {
-        let content = DuplicateKey::of(&located);
+    for finding in findings {
+        let content = DuplicateKey::of(finding);
         let at = *by_content.entry(content).or_insert(groups.len());
         if at == groups.len() {
             groups.push(Group {
-                first: located.clone(),
+                first: finding,
                 components: Vec::new(),
                 entrypoints: Vec::new(),
             });
         }
         if let Some(group) = groups.get_mut(at) {
-            let finding = located.finding;
             group.components.extend(
                 finding
                     .components
@@ -94,17 +95,15 @@ pub(crate) fn groups(mut findings: Vec<LocatedFinding<'_>>) -> Vec<Group<'_>> {
 struct DuplicateKey<'a> {
     rule: &'a str,
     severity: Severity,
-    position: Option<(EcoString, u32, u32)>,
+    position: Option<(&'a str, u32, u32)>,
     message: &'a str,
     /// The component and object, which distinguish findings without a location.
     subject: Option<String>,
 }
 
 impl<'a> DuplicateKey<'a> {
-    fn of(located: &LocatedFinding<'a>) -> Self {
-        let finding = located.finding;
-        let location = located.location.as_ref();
-        let position = location.map(|at| (at.file.clone(), at.line, at.column));
+    fn of(finding: &'a Finding) -> Self {
+        let position = position(finding);
         let subject = position.is_none().then(|| {
             let component = finding.components.first();
             let component = component.map(ToString::to_string).unwrap_or_default();

@@ -4,15 +4,14 @@ use std::fmt::Write;
 
 use lint::Severity;
 
-use crate::coverage::Coverage;
-use crate::document::directory;
+use crate::Run;
 use crate::escape::{html as escape, xml, xml_lines};
 use crate::format::count;
+use crate::resolved::{Inputs, Report};
 use crate::section::{self, Section};
 use crate::summary::bootstrap;
 use crate::text::severity_name;
 use crate::view::{Fold, View};
-use crate::{EntrypointResult, Run};
 
 const STYLE: &str = include_str!("html.css");
 
@@ -24,19 +23,19 @@ pub fn html(run: &Run<'_>) -> String {
 
 /// Like [`html`], with the impact of a change on each entrypoint.
 pub fn html_with_impact(run: &Run<'_>, impacts: &[impact::Impact]) -> String {
-    render(run, &Coverage::default(), impacts, &View::default())
+    let inputs = Inputs {
+        impacts,
+        ..Inputs::of(run)
+    };
+    render(&Report::new(&inputs), &View::default())
 }
 
-/// Renders the run with the given coverage.
-pub fn render(
-    run: &Run<'_>,
-    coverage: &Coverage,
-    impacts: &[impact::Impact],
-    view: &View<'_>,
-) -> String {
-    let mut sections = Section::all(run);
+/// Renders a report.
+pub fn render(report: &Report, view: &View<'_>) -> String {
+    let (coverage, impacts) = (&report.coverage, &report.impacts);
+    let mut sections = Section::all(report);
     let tally = section::tally(&sections, impacts, view);
-    sections.retain(|Section { finding, .. }| match view.fold(finding) {
+    sections.retain(|&Section { finding, .. }| match view.fold(finding) {
         Some(Fold::Note) => !finding.is_existing() && !view.is_unrequested_advice(finding),
         fold => fold.is_none(),
     });
@@ -47,15 +46,15 @@ pub fn render(
             .line()
             .map(|line| format!("<p class=\"notice\">{line}</p>\n")),
     );
-    entrypoints(&mut out, run, view.verbose);
-    out += &crate::diff::html::impact(run, impacts, view.verbose);
-    for notice in &run.notices {
+    entrypoints(&mut out, report, view.verbose);
+    out += &crate::diff::html::impact(report, view.verbose);
+    for notice in &report.notices {
         let _ = writeln!(out, "<p class=\"notice\">{}</p>", escape(&notice.message));
     }
-    for line in view.remarks(run, &tally) {
+    for line in view.remarks(report, &tally) {
         let _ = writeln!(out, "<p>{}</p>", escape(&line));
     }
-    let suppressed: usize = run.judged.iter().map(|result| result.left_out).sum();
+    let suppressed = report.suppressed();
     if suppressed > 0 {
         let suppressed = count(suppressed, "finding");
         let _ = writeln!(out, "<p>{suppressed} suppressed by the baseline</p>");
@@ -66,9 +65,9 @@ pub fn render(
     let _ = write!(
         out,
         "<footer>fluxlint {}, {}, {:.2} s</footer>\n</body>\n</html>\n",
-        xml(run.version),
-        count(run.judged.len(), "entrypoint"),
-        run.elapsed.as_secs_f64()
+        xml(&report.version),
+        count(report.entrypoints.len(), "entrypoint"),
+        report.elapsed.as_secs_f64()
     );
     out
 }
@@ -83,29 +82,24 @@ pub(crate) fn page_start(title: &str, totals: &str) -> String {
     )
 }
 
-fn entrypoints(out: &mut String, run: &Run<'_>, verbose: bool) {
+fn entrypoints(out: &mut String, report: &Report, verbose: bool) {
     out.push_str(
         "<table>\n<thead><tr><th>entrypoint</th><th>errors</th><th>warnings</th>\
          <th>rendered</th><th>bootstrap</th></tr></thead>\n<tbody>\n",
     );
-    for (rendered, result) in run.repository.worlds.iter().zip(&run.judged) {
-        let timing = bootstrap(rendered, result, verbose).unwrap_or_default();
+    for entrypoint in &report.entrypoints {
+        let timing = bootstrap(entrypoint, verbose).unwrap_or_default();
         let _ = writeln!(
             out,
             "<tr><td><code>{}</code></td><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>",
-            xml(&directory(&rendered.entrypoint)),
-            number(result, Severity::Error),
-            number(result, Severity::Warning),
-            xml(&crate::validated::overview(rendered)),
+            xml(&entrypoint.name()),
+            entrypoint.count(Severity::Error),
+            entrypoint.count(Severity::Warning),
+            xml(&crate::validated::overview(entrypoint)),
             xml(&timing),
         );
     }
     out.push_str("</tbody>\n</table>\n");
-}
-
-fn number(result: &EntrypointResult, severity: Severity) -> usize {
-    let findings = result.findings.iter();
-    findings.filter(|f| f.severity == severity).count()
 }
 
 fn render_section(out: &mut String, section: &Section<'_>) {

@@ -1,6 +1,7 @@
 //! Output formats for findings, graphs and timing results.
 //!
-//! Every report is rendered from a [`Run`]. [`text`], [`markdown`] and [`html`] are
+//! A [`Run`] is resolved to files and lines once, and every format reads that.
+//! [`text`], [`markdown`] and [`html`] are
 //! human-readable; [`json`], [`sarif`], [`gitlab`], [`github`] and [`junit`] are
 //! machine-readable. All formats sort findings the same way and mask Secret values in source
 //! excerpts. The caller redacts messages and names with a [`lint::Redactor`].
@@ -33,6 +34,7 @@ mod merge;
 mod network;
 mod notes;
 mod order;
+mod resolved;
 mod review;
 mod run;
 mod sarif;
@@ -58,7 +60,8 @@ pub mod internal {
     pub use crate::html::render as html;
     pub use crate::junit::render as junit;
     pub use crate::markdown::render as markdown;
-    pub use crate::merge::stored::{Recorder, Restored, restore};
+    pub use crate::merge::stored::{Recording, Restored, record, restore};
+    pub use crate::resolved::{Detail, Finding, Inputs, Location, Member, Report};
     pub use crate::sarif::render as sarif;
     pub use crate::text::headlines;
     pub use crate::text::render as text;

@@ -5,11 +5,10 @@ use std::fmt::Write;
 use lint::Severity;
 
 use crate::Run;
-use crate::coverage::Coverage;
-use crate::document::directory;
 use crate::escape::{code, code_block, html_in_markdown, markdown as escape};
 use crate::format::{abridge, count};
 use crate::notes::cut_between_members;
+use crate::resolved::{Inputs, Report};
 use crate::section::{self, Section};
 use crate::summary::bootstrap;
 use crate::view::View;
@@ -37,17 +36,17 @@ pub fn markdown(run: &Run<'_>, verbose: bool) -> String {
 
 /// Like [`markdown`], with the impact of a change on each entrypoint.
 pub fn markdown_with_impact(run: &Run<'_>, impacts: &[impact::Impact], verbose: bool) -> String {
-    render(run, &Coverage::default(), impacts, &View::new(verbose))
+    let inputs = Inputs {
+        impacts,
+        ..Inputs::of(run)
+    };
+    render(&Report::new(&inputs), &View::new(verbose))
 }
 
-/// Renders the run with the given coverage.
-pub fn render(
-    run: &Run<'_>,
-    coverage: &Coverage,
-    impacts: &[impact::Impact],
-    view: &View<'_>,
-) -> String {
-    let sections = Section::all(run);
+/// Renders a report.
+pub fn render(report: &Report, view: &View<'_>) -> String {
+    let (coverage, impacts) = (&report.coverage, &report.impacts);
+    let sections = Section::all(report);
     let tally = section::tally(&sections, impacts, view);
     let mark = match tally.is_clean() && coverage.is_complete() {
         true => " ✔",
@@ -56,10 +55,11 @@ pub fn render(
     let totals = tally.totals(coverage, "no errors or warnings");
     let mut out = format!("{COMMENT_MARKER}\n### fluxlint: {totals}{mark}\n\n");
     out.extend(coverage.line().map(|line| format!("⚠️ {line}\n\n")));
-    entrypoints(&mut out, run, view.verbose);
-    out += &crate::diff::markdown::impact(run, impacts, view.verbose);
-    out +=
-        &crate::diff::markdown::notices(run.notices.iter().map(|notice| notice.message.as_str()));
+    entrypoints(&mut out, report, view.verbose);
+    out += &crate::diff::markdown::impact(report, view.verbose);
+    out += &crate::diff::markdown::notices(
+        report.notices.iter().map(|notice| notice.message.as_str()),
+    );
     let shown = sections
         .iter()
         .filter(|section| view.fold(section.finding).is_none());
@@ -78,7 +78,7 @@ pub fn render(
             "**{more} not shown here**: the comment would be too long.\n"
         );
     }
-    for line in view.remarks(run, &tally) {
+    for line in view.remarks(report, &tally) {
         if out.len() <= MAX_BYTES + MAX_REMARK_BYTES {
             let _ = writeln!(out, "{}\n", escape(&abridge(&line)));
         }
@@ -87,7 +87,7 @@ pub fn render(
         let notes = count(tally.notes, "note");
         let _ = writeln!(out, "{notes} not shown; `fluxlint check -v` shows them.\n");
     }
-    let suppressed: usize = run.judged.iter().map(|result| result.left_out).sum();
+    let suppressed = report.suppressed();
     if suppressed > 0 {
         let suppressed = count(suppressed, "finding");
         let _ = writeln!(out, "{suppressed} suppressed by the baseline.\n");
@@ -95,34 +95,29 @@ pub fn render(
     let _ = writeln!(
         out,
         "<sub>fluxlint {} · {} · {:.2} s</sub>",
-        escape(run.version),
-        count(run.judged.len(), "entrypoint"),
-        run.elapsed.as_secs_f64()
+        escape(&report.version),
+        count(report.entrypoints.len(), "entrypoint"),
+        report.elapsed.as_secs_f64()
     );
     out
 }
 
-fn entrypoints(out: &mut String, run: &Run<'_>, verbose: bool) {
+fn entrypoints(out: &mut String, report: &Report, verbose: bool) {
     out.push_str("| entrypoint | errors | warnings | rendered | bootstrap |\n");
     out.push_str("|---|--:|--:|---|---|\n");
-    let worlds = run.repository.worlds.iter().zip(&run.judged);
-    for (rendered, result) in worlds.clone().take(MAX_ENTRYPOINTS) {
-        let of = |severity| {
-            let findings = result.findings.iter();
-            findings.filter(|f| f.severity == severity).count()
-        };
-        let timing = bootstrap(rendered, result, verbose).unwrap_or_default();
+    for entrypoint in report.entrypoints.iter().take(MAX_ENTRYPOINTS) {
+        let timing = bootstrap(entrypoint, verbose).unwrap_or_default();
         let _ = writeln!(
             out,
             "| {} | {} | {} | {} | {} |",
-            code(&directory(&rendered.entrypoint)),
-            of(Severity::Error),
-            of(Severity::Warning),
-            crate::validated::overview(rendered),
+            code(&entrypoint.name()),
+            entrypoint.count(Severity::Error),
+            entrypoint.count(Severity::Warning),
+            crate::validated::overview(entrypoint),
             timing,
         );
     }
-    let more = worlds.len().saturating_sub(MAX_ENTRYPOINTS);
+    let more = report.entrypoints.len().saturating_sub(MAX_ENTRYPOINTS);
     if more > 0 {
         let _ = writeln!(out, "| {more} more | | | | |");
     }

@@ -1,6 +1,6 @@
 //! Shortens the notes of a merged finding without separating a member from its own notes.
 
-use lint::Finding;
+use crate::resolved::Finding;
 
 /// The place at which to cut the notes of a merged finding.
 #[derive(Clone, Copy)]

@@ -3,44 +3,17 @@
 
 use std::cmp::Ordering;
 
-use lint::{Evidence, Finding};
-use yaml::{Location, SourceMap};
+use lint::Evidence;
 
-/// A finding with its resolved location.
-#[derive(Clone)]
-pub(crate) struct LocatedFinding<'a> {
-    pub finding: &'a Finding,
-    pub location: Option<Location>,
-}
-
-/// Resolves the locations of findings and sorts them.
-pub(crate) fn locate_sorted<'a>(
-    findings: &'a [Finding],
-    source_map: &SourceMap,
-) -> Vec<LocatedFinding<'a>> {
-    let mut located: Vec<_> = findings
-        .iter()
-        .map(|finding| LocatedFinding {
-            finding,
-            location: finding.span.and_then(|span| source_map.location(span)),
-        })
-        .collect();
-    located.sort_by(compare);
-    located
-}
+use crate::resolved::{Finding, Location};
 
 /// Compares findings in report order.
-pub(crate) fn compare(a: &LocatedFinding<'_>, b: &LocatedFinding<'_>) -> Ordering {
-    let position = |located: &LocatedFinding<'_>| {
-        let location = located.location.as_ref();
-        location.map(|at| (at.file.clone(), at.line, at.column))
-    };
-    let (x, y) = (a.finding, b.finding);
+pub(crate) fn compare(x: &Finding, y: &Finding) -> Ordering {
     x.is_existing()
         .cmp(&y.is_existing())
         .then_with(|| y.severity.cmp(&x.severity))
         .then_with(|| is_advice(x).cmp(&is_advice(y)))
-        .then_with(|| position(a).cmp(&position(b)))
+        .then_with(|| position(x).cmp(&position(y)))
         .then_with(|| x.rule.cmp(y.rule))
         .then_with(|| x.components.cmp(&y.components))
         .then_with(|| x.object.cmp(&y.object))
@@ -51,4 +24,9 @@ pub(crate) fn compare(a: &LocatedFinding<'_>, b: &LocatedFinding<'_>) -> Orderin
 /// Advice sorts after correctness problems.
 fn is_advice(finding: &Finding) -> bool {
     finding.evidence == Evidence::Advice
+}
+
+/// Returns the file, line and column of a finding.
+pub(crate) fn position(finding: &Finding) -> Option<(&str, u32, u32)> {
+    finding.location.as_ref().map(Location::position)
 }

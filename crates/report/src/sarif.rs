@@ -1,16 +1,15 @@
 //! Findings as SARIF 2.1.0, for code scanning.
 
-use annotate_snippets::Renderer;
-use lint::{Detail, Finding, Notice, Severity};
+use std::collections::BTreeMap;
+
+use lint::Severity;
 use serde_json::{Map, Value, json};
-use yaml::{Location, SourceMap};
 
 use crate::Run;
-use crate::coverage::Coverage;
 use crate::entry::{Entry, MapPath, entries};
 use crate::escape::uri;
-use crate::excerpt::Excerpts;
-use crate::format::clean;
+use crate::format::{clean, pretty_json};
+use crate::resolved::{Detail, Finding, Fix, Location, Notice, Report};
 use crate::text::format_note;
 
 /// The URI base ID of the repository root.
@@ -30,49 +29,91 @@ pub fn sarif(run: &Run<'_>) -> String {
 
 /// Like [`sarif`], for a run in a subdirectory of the Git repository.
 pub fn sarif_with_paths(run: &Run<'_>, paths: MapPath<'_>) -> String {
-    render(run, &Coverage::default(), paths)
+    render(&Report::of(run), paths)
 }
 
-/// Renders the run with the given coverage.
-pub fn render(run: &Run<'_>, coverage: &Coverage, paths: MapPath<'_>) -> String {
-    let source_map = &run.repository.texts;
-    let mut entries = entries(run);
+/// Renders a report.
+pub fn render(report: &Report, paths: MapPath<'_>) -> String {
+    let mut entries = entries(report);
     let truncation = truncate(&mut entries);
-    let mut rules: Vec<&'static str> = entries.iter().map(|entry| entry.finding().rule).collect();
+    let rules = sorted_rules(entries.iter().map(|entry| entry.finding().rule));
+    let results = entries
+        .iter()
+        .map(|entry| result(entry, &rules, report, paths));
+    let notices = report.notices.iter().chain(&truncation).map(|notice| {
+        let mut notification = notification(&notice.message);
+        if let Some(location) = &notice.location {
+            notification["locations"] = json!([physical_location(location, paths)]);
+        }
+        notification
+    });
+    let mut log = log(&report.version, &rules, results.collect());
+    let invocation = &mut log["runs"][0]["invocations"][0];
+    invocation["toolConfigurationNotifications"] = notices.collect();
+    if let Some(line) = report.coverage.line() {
+        invocation["toolExecutionNotifications"] = json!([notification(&line)]);
+    }
+    pretty_json(&log)
+}
+
+/// The members that every result has.
+pub(crate) struct Outcome<'a> {
+    pub rule: &'a str,
+    pub severity: Severity,
+    /// Escaped with [`plain`].
+    pub message: String,
+    pub location: Value,
+    pub fingerprint: &'a str,
+    pub entrypoints: &'a [String],
+    pub components: &'a [String],
+    /// Whether the base has it too, if there is a base.
+    pub is_existing: Option<bool>,
+    pub help: Option<&'a str>,
+    pub fix: &'a [Fix],
+}
+
+impl Outcome<'_> {
+    pub fn into_json(self, paths: MapPath<'_>) -> Value {
+        let mut result = json!({
+            "ruleId": self.rule,
+            "level": level(self.severity),
+            "message": { "text": self.message },
+            "locations": [self.location],
+            "partialFingerprints": { "fluxlint/v1": self.fingerprint },
+            "properties": { "entrypoints": self.entrypoints, "components": self.components },
+        });
+        if let Some(is_existing) = self.is_existing {
+            result["baselineState"] = json!(if is_existing { "unchanged" } else { "new" });
+        }
+        if !self.fix.is_empty() {
+            result["fixes"] = json!([{
+                "description": { "text": plain(self.help.unwrap_or("suggested fix")) },
+                "artifactChanges": changes(self.fix, paths),
+            }]);
+        }
+        result
+    }
+}
+
+/// Returns each rule once, in the order of the log's list.
+pub(crate) fn sorted_rules<'a>(rules: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut rules = Vec::from_iter(rules);
     rules.sort_unstable();
     rules.dedup();
-    let mut excerpts = Excerpts::new(source_map, Renderer::plain());
-    let results: Vec<Value> = entries
-        .iter()
-        .map(|entry| result(entry, &rules, run, paths, &mut excerpts))
-        .collect();
-    let notices: Vec<Value> = run
-        .notices
-        .iter()
-        .chain(&truncation)
-        .map(|notice| {
-            let location = notice.span.and_then(|span| source_map.location(span));
-            let mut notification = json!({
-                "level": "warning",
-                "message": { "text": plain(&notice.message) },
-            });
-            if let Some(location) = location {
-                notification["locations"] =
-                    json!([physical_location(&location, source_map, paths)]);
-            }
-            notification
-        })
-        .collect();
-    let mut log = log(run.version, &rules, results);
-    log["runs"][0]["invocations"][0]["toolConfigurationNotifications"] = notices.into();
-    if let Some(line) = coverage.line() {
-        log["runs"][0]["invocations"][0]["toolExecutionNotifications"] =
-            json!([{ "level": "warning", "message": { "text": line } }]);
-    }
-    // A value of strings and numbers always serialises.
-    let mut text = serde_json::to_string_pretty(&log).unwrap_or_default();
-    text.push('\n');
-    text
+    rules
+}
+
+/// Returns a warning about the run itself.
+pub(crate) fn notification(text: &str) -> Value {
+    json!({ "level": "warning", "message": { "text": plain(text) } })
+}
+
+/// Returns the location of a whole line.
+pub(crate) fn line_location(path: &str, line: u32) -> Value {
+    json!({ "physicalLocation": {
+        "artifactLocation": artifact(path),
+        "region": { "startLine": line },
+    }})
 }
 
 /// Returns a log with one run.
@@ -106,7 +147,7 @@ fn truncate(entries: &mut Vec<Entry<'_>>) -> Option<Notice> {
     let message = format!("only the {MAX_RESULTS} most severe of {total} findings are listed");
     Some(Notice {
         message: message.into(),
-        span: None,
+        location: None,
     })
 }
 
@@ -137,43 +178,31 @@ fn rule(id: &str) -> Value {
     descriptor
 }
 
-fn result(
-    entry: &Entry<'_>,
-    rules: &[&str],
-    run: &Run<'_>,
-    paths: MapPath<'_>,
-    excerpts: &mut Excerpts<'_>,
-) -> Value {
-    let source_map = &run.repository.texts;
+fn result(entry: &Entry<'_>, rules: &[&str], report: &Report, paths: MapPath<'_>) -> Value {
     let finding = entry.finding();
-    let mut result = json!({
-        "ruleId": finding.rule,
-        "ruleIndex": rules.binary_search(&finding.rule).unwrap_or_default(),
-        "level": level(finding.severity),
-        "message": { "text": message(finding, source_map) },
-        "locations": [location(entry, run, paths, excerpts)],
-        "partialFingerprints": { "fluxlint/v1": entry.fingerprint },
-        "properties": {
-            "entrypoints": entry.entrypoints(),
-            "components": entry.components(),
-        },
-    });
-    if finding.status.is_some() {
-        result["baselineState"] = json!(if finding.is_existing() {
-            "unchanged"
-        } else {
-            "new"
-        });
-    }
-    let located: Vec<(&Detail, Location)> = finding
+    let outcome = Outcome {
+        rule: finding.rule,
+        severity: finding.severity,
+        message: message(finding),
+        location: location(entry, report, paths),
+        fingerprint: &entry.fingerprint,
+        entrypoints: &entry.entrypoints(),
+        components: &entry.components(),
+        is_existing: finding.status.map(|_| finding.is_existing()),
+        help: finding.help.as_deref(),
+        fix: &finding.fix,
+    };
+    let mut result = outcome.into_json(paths);
+    result["ruleIndex"] = json!(rules.binary_search(&finding.rule).unwrap_or_default());
+    let located: Vec<(&Detail, &Location)> = finding
         .details
         .iter()
-        .filter_map(|detail| Some((detail, source_map.location(detail.span?)?)))
+        .filter_map(|detail| Some((detail, detail.location.as_ref()?)))
         .take(MAX_RELATED)
         .collect();
     if !located.is_empty() {
         let related = located.iter().enumerate().map(|(at, (detail, location))| {
-            let mut related = physical_location(location, source_map, paths);
+            let mut related = physical_location(location, paths);
             related["id"] = json!(at + 1);
             related["message"] = json!({ "text": plain(&detail.message) });
             related
@@ -183,30 +212,22 @@ fn result(
     // Viewers display a code flow as a sequence of steps.
     if located.len() > 1 {
         let steps = located.iter().map(|(detail, location)| {
-            let mut step = physical_location(location, source_map, paths);
+            let mut step = physical_location(location, paths);
             step["message"] = json!({ "text": plain(&detail.message) });
             json!({ "location": step })
         });
         let steps: Vec<Value> = steps.collect();
         result["codeFlows"] = json!([{ "threadFlows": [{ "locations": steps }] }]);
     }
-    let changes = changes(finding, source_map, paths);
-    if !changes.is_empty() {
-        let text = finding.help.as_ref().map_or("suggested fix", |help| help);
-        result["fixes"] = json!([{
-            "description": { "text": plain(text) },
-            "artifactChanges": changes,
-        }]);
-    }
     result
 }
 
 /// Joins the finding's message, notes and help.
-fn message(finding: &Finding, source_map: &SourceMap) -> String {
+fn message(finding: &Finding) -> String {
     let mut text = plain(&finding.message);
     for detail in finding.details.iter().take(MAX_RELATED) {
         text.push_str("\n- ");
-        text.push_str(&plain(&format_note(detail, source_map)));
+        text.push_str(&plain(&format_note(detail)));
     }
     if let Some(help) = &finding.help {
         text.push_str("\nHelp: ");
@@ -215,32 +236,25 @@ fn message(finding: &Finding, source_map: &SourceMap) -> String {
     text
 }
 
-fn location(
-    entry: &Entry<'_>,
-    run: &Run<'_>,
-    paths: MapPath<'_>,
-    excerpts: &mut Excerpts<'_>,
-) -> Value {
-    let source_map = &run.repository.texts;
-    let mut location = match &entry.location {
+fn location(entry: &Entry<'_>, report: &Report, paths: MapPath<'_>) -> Value {
+    let mut location = match entry.finding().site() {
         Some(location) => {
-            let mut value = physical_location(location, source_map, paths);
-            if let Some((line, hidden)) = excerpts.line(location) {
+            let mut value = physical_location(location, paths);
+            if let Some(excerpt) = location.excerpt() {
                 let region = &mut value["physicalLocation"]["region"];
-                region["snippet"] = json!({ "text": clean(&line) });
+                region["snippet"] = json!({ "text": clean(&excerpt.line) });
                 // The masked line is shorter than the real one.
-                if hidden && let Some(region) = region.as_object_mut() {
+                if excerpt.is_masked
+                    && let Some(region) = region.as_object_mut()
+                {
                     region.remove("endColumn");
                 }
             }
             value
         }
         None => {
-            let (file, line) = entry.file_and_line(run);
-            json!({ "physicalLocation": {
-                "artifactLocation": artifact(&paths(&file)),
-                "region": { "startLine": line },
-            }})
+            let (file, line) = entry.file_and_line(report);
+            line_location(&paths(&file), line)
         }
     };
     let names = entry.components().into_iter();
@@ -257,17 +271,13 @@ fn location(
     location
 }
 
-fn physical_location(location: &Location, source_map: &SourceMap, paths: MapPath<'_>) -> Value {
+fn physical_location(location: &Location, paths: MapPath<'_>) -> Value {
     let mut region = Map::new();
     region.insert("startLine".into(), json!(location.line));
     region.insert("startColumn".into(), json!(location.column));
     // Without `endColumn`, a multi-line span extends to the end of its first line.
-    let file = source_map.get(location.span.file);
-    let end = file.map(|file| file.line_column(location.span.end));
-    if let Some((line, column)) = end
-        && line == location.line
-        && column > location.column
-    {
+    let column = location.end_column();
+    if column > location.column {
         region.insert("endColumn".into(), json!(column));
     }
     json!({ "physicalLocation": {
@@ -276,7 +286,7 @@ fn physical_location(location: &Location, source_map: &SourceMap, paths: MapPath
     }})
 }
 
-pub(crate) fn artifact(path: &str) -> Value {
+fn artifact(path: &str) -> Value {
     let uri = uri(path);
     match path.starts_with('/') {
         true => json!({ "uri": format!("file://{uri}") }),
@@ -285,27 +295,25 @@ pub(crate) fn artifact(path: &str) -> Value {
 }
 
 /// Returns one change per file, because the offsets of all its replacements refer to the same text.
-fn changes(finding: &Finding, source_map: &SourceMap, paths: MapPath<'_>) -> Vec<Value> {
-    let mut by_file = std::collections::BTreeMap::<_, Vec<_>>::new();
-    for fix in &finding.fix {
-        if let Some(location) = source_map.location(fix.span) {
-            (by_file.entry(location.file).or_default()).push((location.span, fix.text.as_str()));
-        }
+fn changes(fixes: &[Fix], paths: MapPath<'_>) -> Vec<Value> {
+    let mut by_file = BTreeMap::<&str, Vec<&Fix>>::new();
+    for fix in fixes {
+        by_file.entry(&fix.file).or_default().push(fix);
     }
     let changes = by_file.into_iter().map(|(file, mut edits)| {
         // In this order they can also be applied one after another.
-        edits.sort_by_key(|(span, _)| std::cmp::Reverse(span.start));
-        let replacements = edits.iter().map(|(span, text)| {
+        edits.sort_by_key(|fix| std::cmp::Reverse(fix.start));
+        let replacements = edits.iter().map(|fix| {
             json!({
                 "deletedRegion": {
-                    "byteOffset": span.start,
-                    "byteLength": span.end.saturating_sub(span.start),
+                    "byteOffset": fix.start,
+                    "byteLength": fix.end.saturating_sub(fix.start),
                 },
-                "insertedContent": { "text": text },
+                "insertedContent": { "text": fix.text },
             })
         });
         json!({
-            "artifactLocation": artifact(&paths(&file)),
+            "artifactLocation": artifact(&paths(file)),
             "replacements": Vec::from_iter(replacements),
         })
     });

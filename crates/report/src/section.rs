@@ -1,14 +1,12 @@
 //! Groups of findings as unescaped strings, shared by the HTML and Markdown formats.
 
 use annotate_snippets::Renderer;
-use lint::{Finding, Severity};
-use yaml::SourceMap;
+use lint::Severity;
 
-use crate::Run;
 use crate::document::directory;
-use crate::excerpt::Excerpts;
+use crate::excerpt::quote;
 use crate::group::{Group, SimilarFindings, similar_groups};
-use crate::order::locate_sorted;
+use crate::resolved::{Finding, Report};
 use crate::text::{format_location, format_note};
 use crate::view::{Tally, View};
 
@@ -44,28 +42,20 @@ pub(crate) fn tally(
 }
 
 impl<'a> Section<'a> {
-    /// Builds the sections of a run, in report order.
-    pub fn all(run: &'a Run<'_>) -> Vec<Self> {
-        let source_map = &run.repository.texts;
-        let all = run.judged.iter();
-        let all = all.flat_map(|result| locate_sorted(&result.findings, source_map));
-        let several = run.judged.len() > 1;
-        let mut excerpts = Excerpts::new(source_map, Renderer::plain());
-        similar_groups(all.collect())
+    /// Builds the sections of a report, in order.
+    pub fn all(report: &'a Report) -> Vec<Self> {
+        let several = report.entrypoints.len() > 1;
+        let groups = similar_groups(report);
+        groups
             .iter()
-            .map(|similar| Section::of(similar, source_map, &mut excerpts, several))
+            .map(|similar| Section::of(similar, several))
             .collect()
     }
 
     /// Builds the section for a group. Entrypoints are listed if the run has `several`.
-    fn of(
-        similar: &SimilarFindings<'a>,
-        source_map: &SourceMap,
-        excerpts: &mut Excerpts<'_>,
-        several: bool,
-    ) -> Self {
+    fn of(similar: &SimilarFindings<'a>, several: bool) -> Self {
         let group = &similar.first;
-        let finding = group.first.finding;
+        let finding = group.first;
         let location = group.first.location.as_ref();
         let details = finding.details.iter();
         Section {
@@ -74,11 +64,9 @@ impl<'a> Section<'a> {
             rule: finding.rule,
             name: crate::status::labelled_name(finding),
             message: finding.message.to_string(),
-            excerpt: location.and_then(|at| excerpts.at(at, finding.severity)),
+            excerpt: location.map(|at| quote(at, finding.severity, &Renderer::plain())),
             subjects: subjects(group, several),
-            notes: details
-                .map(|detail| format_note(detail, source_map))
-                .collect(),
+            notes: details.map(format_note).collect(),
             help: finding.help.as_ref().map(ToString::to_string),
             others: similar.others.iter().map(other).collect(),
         }
@@ -98,7 +86,7 @@ fn subjects(group: &Group<'_>, several: bool) -> Vec<(&'static str, Vec<String>)
         1 => subjects.push(("component", names)),
         _ => subjects.push(("components", names)),
     }
-    if let Some(object) = &group.first.finding.object {
+    if let Some(object) = &group.first.object {
         subjects.push(("object", vec![object.to_string()]));
     }
     if several {
@@ -114,7 +102,7 @@ fn subjects(group: &Group<'_>, several: bool) -> Vec<(&'static str, Vec<String>)
 
 /// Formats the subject and location of a similar finding, with names in backticks.
 fn other(group: &Group<'_>) -> String {
-    let finding = group.first.finding;
+    let finding = group.first;
     let component = group.components.first().map(|key| format!("`{key}`"));
     let object = finding.object.as_ref().map(|object| format!("`{object}`"));
     let mut parts: Vec<String> = component.into_iter().chain(object).collect();

@@ -13,7 +13,7 @@ use crate::coverage::{Gaps, unreached_files};
 use crate::document::{self, directory};
 use crate::json::{FindingResult, NoticeResult, SeverityName};
 use crate::merge::stored::StoredRun;
-use crate::order::LocatedFinding;
+use crate::resolved;
 
 /// The place of a report among those of `check --shard`. `fluxlint merge` reads it.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -99,13 +99,12 @@ impl ShardResult {
         subjects: Vec<String>,
         fails_on: Option<Severity>,
     ) {
-        let location = finding.span.and_then(|span| source_map.location(span));
-        let located = LocatedFinding { finding, location };
+        let finding = resolved::Finding::new(finding, source_map, &|_| None);
         self.deferred.push(DeferredResult {
             claim,
             subjects,
             fails_on: fails_on.map(Into::into),
-            finding: Some(document::finding(&located, source_map)),
+            finding: Some(document::finding(&finding)),
             notice: None,
             not_checked: None,
             unreached: None,
@@ -120,7 +119,7 @@ impl ShardResult {
         claim: String,
         subjects: Vec<String>,
     ) {
-        let notice = document::notice_at(&notice.message, notice.span, source_map);
+        let notice = document::notice(&resolved::Notice::new(notice, source_map));
         self.deferred.push(DeferredResult {
             claim,
             subjects,

@@ -3,18 +3,16 @@
 use std::fmt::Write;
 
 use anstyle::Style;
+use lint::Severity;
 use lint::internal::{Blocking, properties};
-use lint::{Finding, Severity};
-use model::internal::{FetchCause, unfetched};
-use model::{Component, ComponentKind, RenderedEntrypoint, State};
+use model::ComponentKind;
 
-use crate::coverage::Coverage;
-use crate::document::directory;
 use crate::format::{clean, count, duration};
+use crate::resolved::{Component, Entrypoint, Finding, Report, State};
 use crate::text::severity_style;
 use crate::timing::worst_case;
+use crate::validated;
 use crate::view::{Tally, View};
-use crate::{EntrypointResult, Run, validated};
 
 /// The maximum number of entrypoints that the result names.
 const MAX_NAMES: usize = 2;
@@ -24,8 +22,7 @@ const UNFETCHED: &str = "not proven, because some sources could not be fetched";
 
 /// The inputs of the summary.
 pub(crate) struct Summary<'a> {
-    pub run: &'a Run<'a>,
-    pub coverage: &'a Coverage,
+    pub report: &'a Report,
     pub view: &'a View<'a>,
     pub tally: &'a Tally,
     /// The number of distinct assumptions.
@@ -56,8 +53,11 @@ impl Summary<'_> {
     }
 
     /// Returns the manifests of `fluxlint validate`, which belong to no cluster.
-    fn standalone(&self) -> Option<&RenderedEntrypoint> {
-        (self.run.repository.worlds.first()).filter(|rendered| rendered.standalone)
+    fn standalone(&self) -> Option<&Entrypoint> {
+        self.report
+            .entrypoints
+            .first()
+            .filter(|it| it.is_standalone)
     }
 
     fn result(&self) -> String {
@@ -66,9 +66,11 @@ impl Summary<'_> {
             (0, _) => severity_style(Severity::Warning),
             _ => severity_style(Severity::Error),
         };
-        let totals = self.tally.totals(self.coverage, "no errors, no warnings");
+        let totals = self
+            .tally
+            .totals(&self.report.coverage, "no errors, no warnings");
         let mut line = format!("{style}{totals}{style:#}");
-        let suppressed: usize = self.run.judged.iter().map(|result| result.left_out).sum();
+        let suppressed = self.report.suppressed();
         if suppressed > 0 {
             let _ = write!(line, " ({suppressed} suppressed by the baseline)");
         }
@@ -82,18 +84,18 @@ impl Summary<'_> {
 
     /// States whether the entrypoints converge.
     fn bootstrap(&self) -> Option<String> {
-        let results = self.run.judged.as_slice();
-        let entrypoints = self.run.repository.worlds.iter().zip(results);
-        let timed = entrypoints.filter(|(_, result)| result.timing.is_some());
-        let components = timed.flat_map(|(rendered, _)| &rendered.components);
-        let suspended = components.filter(|component| component.suspended).count();
-        if let ([rendered], [result]) = (self.run.repository.worlds.as_slice(), results) {
-            return describe(rendered, result, suspended, false);
+        let results = self.report.entrypoints.as_slice();
+        let timed = results.iter().filter(|it| it.timing.is_some());
+        let components = timed.flat_map(|it| &it.components);
+        let suspended = components.filter(|it| it.is_suspended).count();
+        if let [only] = results {
+            return describe(only, suspended, false);
         }
         let all = count(results.len(), "entrypoint");
-        let blocked = (self.run.repository.worlds.iter().zip(results))
-            .filter(|(_, result)| blocking_errors(result).next().is_some())
-            .map(|(rendered, _)| clean(&directory(&rendered.entrypoint)).into_owned());
+        let blocked = results
+            .iter()
+            .filter(|it| blocking_errors(it).next().is_some());
+        let blocked = blocked.map(|it| clean(&it.name()).into_owned());
         let blocked = Vec::from_iter(blocked);
         if !blocked.is_empty() {
             let which = match blocked.len() {
@@ -125,16 +127,15 @@ impl Summary<'_> {
     }
 
     fn has_unfetched(&self) -> bool {
-        let mut entrypoints = self.run.repository.worlds.iter().zip(&self.run.judged);
-        entrypoints.any(|(rendered, result)| has_unfetched(rendered, result))
+        self.report.entrypoints.iter().any(|it| it.has_unfetched)
     }
 
     fn not_checked(&self) -> Option<String> {
         let schemas = match self.standalone() {
             Some(rendered) => validated::without_schema(rendered, false),
-            None => validated::total_without_schema(&self.run.repository.worlds),
+            None => validated::total_without_schema(&self.report.entrypoints),
         };
-        let line = match (self.coverage.line(), schemas) {
+        let line = match (self.report.coverage.line(), schemas) {
             (Some(line), Some(schemas)) => format!("{line}, {schemas}"),
             (None, Some(schemas)) => format!("not checked: {schemas}"),
             (line, None) => line?,
@@ -144,7 +145,11 @@ impl Summary<'_> {
             false => " (-v has details)",
         };
         let style = severity_style(Severity::Warning);
-        let reach = self.coverage.1.map(|reach| format!("; {}", reach.clause()));
+        let reach = self
+            .report
+            .coverage
+            .1
+            .map(|reach| format!("; {}", reach.clause()));
         let reach = reach.unwrap_or_default();
         Some(format!("{style}{line}{reach}{style:#}{hint}"))
     }
@@ -186,13 +191,13 @@ impl Summary<'_> {
 /// Summarises the component counts and rendering results in one line.
 pub(crate) fn components(components: &[Component]) -> String {
     let of = |kind| components.iter().filter(|c| c.key.kind == kind).count();
-    let objects: usize = components.iter().map(|c| c.objects().len()).sum();
+    let objects: usize = components.iter().map(|c| c.objects).sum();
     let rendered = components.iter().filter(|c| c.is_rendered()).count();
     let failed = components
         .iter()
-        .filter(|c| matches!(c.state, State::Failed(_)))
+        .filter(|c| matches!(c.state, State::Failed))
         .count();
-    let suspended = components.iter().filter(|c| c.suspended).count();
+    let suspended = components.iter().filter(|c| c.is_suspended).count();
     let kinds: Vec<_> = ComponentKind::ALL
         .iter()
         .filter(|kind| of(**kind) > 0)
@@ -213,7 +218,7 @@ pub(crate) fn components(components: &[Component]) -> String {
 }
 
 /// Returns the errors that concern the bootstrap rather than a change or an observed cluster.
-fn errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
+fn errors(result: &Entrypoint) -> impl Iterator<Item = &Finding> {
     result.findings.iter().filter(|finding| {
         finding.severity == Severity::Error
             && finding.status != Some(lint::Status::Transition)
@@ -223,7 +228,7 @@ fn errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
 
 /// Returns the errors that keep the bootstrap from converging. Findings that only the configuration
 /// raises to errors block nothing.
-pub(crate) fn blocking_errors(result: &EntrypointResult) -> impl Iterator<Item = &Finding> {
+pub(crate) fn blocking_errors(result: &Entrypoint) -> impl Iterator<Item = &Finding> {
     let is_blocked = result.timing.as_ref().is_none_or(|timing| timing.never > 0);
     errors(result).filter(move |finding| {
         let properties = properties(finding.rule);
@@ -240,26 +245,17 @@ pub(crate) fn blocking_errors(result: &EntrypointResult) -> impl Iterator<Item =
 }
 
 /// Whether a report shows times. Bounds that only add up timeouts are far from what users see.
-pub(crate) fn shows_times(result: &EntrypointResult, verbose: bool) -> bool {
+pub(crate) fn shows_times(result: &Entrypoint, verbose: bool) -> bool {
     verbose || (result.timing.as_ref()).is_some_and(|timing| timing.measured.0 > 0)
 }
 
 /// States whether the bootstrap converges, and how long it takes if [`shows_times`] holds.
-pub(crate) fn bootstrap(
-    rendered: &RenderedEntrypoint,
-    result: &EntrypointResult,
-    verbose: bool,
-) -> Option<String> {
-    describe(rendered, result, 0, verbose)
+pub(crate) fn bootstrap(result: &Entrypoint, verbose: bool) -> Option<String> {
+    describe(result, 0, verbose)
 }
 
 /// Like [`bootstrap`], if the number of suspended components is known.
-fn describe(
-    rendered: &RenderedEntrypoint,
-    result: &EntrypointResult,
-    suspended: usize,
-    verbose: bool,
-) -> Option<String> {
+fn describe(result: &Entrypoint, suspended: usize, verbose: bool) -> Option<String> {
     let never = result.timing.as_ref().map_or(0, |timing| timing.never);
     if blocking_errors(result).next().is_some() {
         let mut line = String::from("does not converge");
@@ -269,7 +265,7 @@ fn describe(
         return Some(line + scope(blocking_errors(result)));
     }
     let timing = result.timing.as_ref()?;
-    if has_unfetched(rendered, result) {
+    if result.has_unfetched {
         return Some(UNFETCHED.into());
     }
     let mut line = format!(
@@ -284,13 +280,6 @@ fn describe(
         }
     }
     Some(line)
-}
-
-/// Whether a request has failed. A baseline or a suppression hides its finding, but does not make
-/// the content available.
-fn has_unfetched(rendered: &RenderedEntrypoint, result: &EntrypointResult) -> bool {
-    result.findings.iter().any(lint::internal::is_unfetched)
-        || unfetched(rendered).any(|it| it.error.cause != FetchCause::NotRequested)
 }
 
 /// Qualifies a bootstrap that does not converge.

@@ -6,17 +6,16 @@ use std::fmt::Write;
 use annotate_snippets::Renderer;
 use anstyle::{AnsiColor, Style};
 use ecow::EcoString;
-use lint::{Detail, Finding, Severity, Status};
-use yaml::{Location, SourceMap};
+use lint::{Severity, Status};
 
 use crate::Run;
 use crate::coverage::Coverage;
 use crate::document::directory;
-use crate::excerpt::Excerpts;
+use crate::excerpt::quote;
 use crate::format::{abridge, clean};
 use crate::group::{Group, SimilarFindings, similar_groups};
 use crate::notes::cut_between_members;
-use crate::order::locate_sorted;
+use crate::resolved::{Detail, Finding, Inputs, Location, Notice, Report};
 use crate::status::labelled_name;
 use crate::summary::Summary;
 use crate::view::View;
@@ -79,33 +78,34 @@ pub fn text_with_impact(
     impacts: &[impact::Impact],
     options: TextOptions,
 ) -> String {
-    let view = View::new(options.verbose);
-    let coverage = Coverage::of_rendering(&run.repository.worlds);
-    render(run, &coverage, assumptions, impacts, options, &view)
+    let inputs = Inputs {
+        coverage: Coverage::of_rendering(&run.repository.worlds),
+        assumptions,
+        impacts,
+        ..Inputs::of(run)
+    };
+    render(&Report::new(&inputs), options, &View::new(options.verbose))
 }
 
-/// Renders the run with the given coverage. The reader sees the end first, so the least important
-/// parts come first.
-pub fn render(
-    run: &Run<'_>,
-    coverage: &Coverage,
-    assumptions: &[&[link::Assumption]],
-    impacts: &[impact::Impact],
-    options: TextOptions,
-    view: &View<'_>,
-) -> String {
-    let groups = groups_of(run);
+/// Renders a report. The reader sees the end first, so the least important parts come first.
+pub fn render(report: &Report, options: TextOptions, view: &View<'_>) -> String {
+    let (coverage, impacts) = (&report.coverage, &report.impacts);
+    let assumptions = report
+        .entrypoints
+        .iter()
+        .flat_map(|it| &it.assumed_resources);
+    let groups = similar_groups(report);
     let sizes = groups.iter().map(|group| (group.finding(), group.len()));
     let tally = view.tally(impacts, sizes);
-    let mut printer = Printer::new(run, options);
-    for notice in &run.notices {
-        printer.notice(&notice.message, notice.span);
+    let mut printer = Printer::new(report, options);
+    for notice in &report.notices {
+        printer.notice(notice);
     }
     if !options.quiet {
-        printer.out += &crate::diff::text::impact(run, impacts, options.verbose);
-        let mut remarks = view.remarks(run, &tally);
+        printer.out += &crate::diff::text::impact(report, options.verbose);
+        let mut remarks = view.remarks(report, &tally);
         if !options.verbose && impacts.is_empty() {
-            remarks.extend(crate::assumptions::webhooks(assumptions));
+            remarks.extend(crate::assumptions::webhooks(assumptions.clone()));
         }
         for line in remarks.iter().map(String::as_str).chain(view.omitted) {
             let _ = writeln!(printer.out, "{}", abridge(line));
@@ -123,36 +123,29 @@ pub fn render(
         printer.out.extend(coverage.line().map(|line| line + "\n"));
         return printer.out;
     }
-    let assumptions = crate::assumptions::sorted(assumptions.iter().copied().flatten());
+    let assumptions = crate::assumptions::sorted(assumptions);
     if options.verbose {
-        printer.out += &crate::details::details(run, coverage, &assumptions);
+        printer.out += &crate::details::details(report, &assumptions);
     }
     let summary = Summary {
-        run,
-        coverage,
+        report,
         view,
         tally: &tally,
         assumptions: assumptions.len(),
         last_error: printer.last_error,
         has_brief_warnings,
-        fixable: crate::fixable::line(&groups, view, &run.repository.texts),
+        fixable: crate::fixable::line(&groups, view),
     };
     printer.out + &summary.render()
 }
 
-/// Renders only the messages and locations of the first findings that `fails` selects.
-pub fn headlines(run: &Run<'_>, fails: &dyn Fn(&Finding) -> bool) -> String {
-    let mut printer = Printer::new(run, TextOptions::default());
-    let mut groups = groups_of(run);
-    groups.retain(|similar| fails(similar.finding()));
+/// Renders only the messages and locations of the first findings that fail the run.
+pub fn headlines(report: &Report, threshold: Severity) -> String {
+    let mut printer = Printer::new(report, TextOptions::default());
+    let mut groups = similar_groups(report);
+    groups.retain(|similar| similar.finding().fails(threshold));
     printer.abbreviated(&Vec::from_iter(&groups), Printer::mention);
     printer.out
-}
-
-fn groups_of<'a>(run: &'a Run<'_>) -> Vec<SimilarFindings<'a>> {
-    let all = run.judged.iter();
-    let all = all.flat_map(|result| locate_sorted(&result.findings, &run.repository.texts));
-    similar_groups(all.collect())
 }
 
 /// Ranks the findings of one severity by how soon they affect a running cluster.
@@ -178,10 +171,9 @@ fn by_rule<'a, 'f>(findings: &[&'a SimilarFindings<'f>]) -> Vec<Vec<&'a SimilarF
     rules
 }
 
-struct Printer<'a> {
+struct Printer {
     out: String,
-    source_map: &'a SourceMap,
-    excerpts: Excerpts<'a>,
+    renderer: Renderer,
     options: TextOptions,
     several_entrypoints: bool,
     /// The rule of the last error that was printed.
@@ -190,15 +182,13 @@ struct Printer<'a> {
     doubts: HashSet<EcoString>,
 }
 
-impl<'a> Printer<'a> {
-    fn new(run: &'a Run<'_>, options: TextOptions) -> Self {
-        let source_map = &run.repository.texts;
+impl Printer {
+    fn new(report: &Report, options: TextOptions) -> Self {
         Printer {
             out: String::new(),
-            source_map,
-            excerpts: Excerpts::new(source_map, Renderer::styled().term_width(options.width)),
+            renderer: Renderer::styled().term_width(options.width),
             options,
-            several_entrypoints: run.judged.len() > 1,
+            several_entrypoints: report.entrypoints.len() > 1,
             last_error: None,
             doubts: HashSet::new(),
         }
@@ -210,11 +200,15 @@ impl<'a> Printer<'a> {
         }
     }
 
-    fn notice(&mut self, message: &str, span: Option<yaml::Span>) {
+    fn notice(&mut self, notice: &Notice) {
         let style = severity_style(Severity::Warning);
-        let _ = writeln!(self.out, "{style}warning{style:#}: {}", clean(message));
-        if let Some(location) = span.and_then(|span| self.source_map.location(span)) {
-            let _ = writeln!(self.out, "  --> {}", format_location(&location));
+        let _ = writeln!(
+            self.out,
+            "{style}warning{style:#}: {}",
+            clean(&notice.message)
+        );
+        if let Some(location) = &notice.location {
+            let _ = writeln!(self.out, "  --> {}", format_location(location));
         }
         self.out.push('\n');
     }
@@ -262,9 +256,8 @@ impl<'a> Printer<'a> {
                 let Some(first) = row.first() else { continue };
                 let finding = first.finding();
                 self.mention(first, row.iter().map(|it| it.len()).sum::<usize>() - 1);
-                let doubt = finding.members.first().and_then(|it| it.doubt.as_ref());
-                let mut notes = finding.details.iter();
-                if let Some(note) = notes.find(|it| Some(&it.message) == doubt)
+                let doubt = finding.members.first().and_then(|it| it.doubt_note);
+                if let Some(note) = doubt.and_then(|at| finding.details.get(at))
                     && finding.merged_notes().count() < 2
                     && self.doubts.insert(note.message.clone())
                 {
@@ -309,7 +302,7 @@ impl<'a> Printer<'a> {
     /// Prints the message, location and help of a finding that represents `more` others.
     fn brief(&mut self, similar: &SimilarFindings<'_>, more: usize) {
         self.mention(similar, more);
-        if let Some(help) = &similar.first.first.finding.help {
+        if let Some(help) = &similar.first.first.help {
             self.help(2, help);
         }
         self.out.push('\n');
@@ -317,10 +310,10 @@ impl<'a> Printer<'a> {
 
     /// Prints only the message and location.
     fn mention(&mut self, similar: &SimilarFindings<'_>, more: usize) {
-        let located = &similar.first.first;
-        self.headline(located.finding);
-        let location = located.location.as_ref().map_or_else(
-            || clean(&directory(&located.finding.entrypoint)).into_owned(),
+        let finding = similar.finding();
+        self.headline(finding);
+        let location = finding.location.as_ref().map_or_else(
+            || clean(&directory(&finding.entrypoint)).into_owned(),
             format_location,
         );
         let _ = match more {
@@ -357,7 +350,7 @@ impl<'a> Printer<'a> {
 
     fn similar(&mut self, similar: &SimilarFindings<'_>) {
         let group = &similar.first;
-        let finding = group.first.finding;
+        let finding = group.first;
         self.headline(finding);
         let margin = match &group.first.location {
             Some(location) => self.source(location, finding.severity),
@@ -379,7 +372,7 @@ impl<'a> Printer<'a> {
             false => MAX_NAMES,
         };
         for group in others.iter().take(shown) {
-            let finding = group.first.finding;
+            let finding = group.first;
             let component = group.components.first().map(ToString::to_string);
             let object = finding.object.as_ref().map(ToString::to_string);
             let mut subjects: Vec<_> = component.into_iter().chain(object).collect();
@@ -400,10 +393,8 @@ impl<'a> Printer<'a> {
 
     /// Prints a source excerpt and returns the indentation for the lines after it.
     fn source(&mut self, location: &Location, severity: Severity) -> usize {
-        let Some(excerpt) = self.excerpts.at(location, severity) else {
-            return 2;
-        };
-        self.out.push_str(&excerpt);
+        self.out
+            .push_str(&quote(location, severity, &self.renderer));
         self.out.push('\n');
         location.line.to_string().len() + 1
     }
@@ -416,7 +407,7 @@ impl<'a> Printer<'a> {
             [name] => self.footer(margin, "component", &clean(name)),
             names => self.footer(margin, "components", &clean(&list(names))),
         }
-        if let Some(object) = &group.first.finding.object {
+        if let Some(object) = &group.first.object {
             self.footer(margin, "object", &clean(&object.to_string()));
         }
         if self.several_entrypoints {
@@ -460,7 +451,7 @@ impl<'a> Printer<'a> {
     }
 
     fn detail(&mut self, detail: &Detail, margin: usize) {
-        self.footer(margin, "note", &format_note(detail, self.source_map));
+        self.footer(margin, "note", &format_note(detail));
     }
 
     /// Prints a help text. Each line has a label, so that none starts with repository content.
@@ -501,15 +492,14 @@ fn list(names: &[String]) -> String {
 }
 
 /// Formats a note on one line, with its component and location.
-pub(crate) fn format_note(detail: &Detail, source_map: &SourceMap) -> String {
-    let location = detail.span.and_then(|span| source_map.location(span));
+pub(crate) fn format_note(detail: &Detail) -> String {
     let mut message = clean(&detail.message).into_owned();
     if let Some(component) = &detail.component
         && !message.contains(&component.to_string())
     {
         let _ = write!(message, " ({})", clean(&component.to_string()));
     }
-    if let Some(location) = &location {
+    if let Some(location) = &detail.location {
         let _ = write!(message, " [{}]", format_location(location));
     }
     message

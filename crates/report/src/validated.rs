@@ -1,15 +1,14 @@
 //! The summary of how many objects were validated.
 
-use model::RenderedEntrypoint;
-
 use crate::format::{clean, count};
+use crate::resolved::Entrypoint;
 
 /// The maximum number of kinds listed without `--verbose`.
 const MAX_KINDS: usize = 3;
 
 /// Counts the objects without a schema and lists their kinds, most frequent first.
-pub(crate) fn without_schema(rendered: &RenderedEntrypoint, verbose: bool) -> Option<String> {
-    let mut missing = validation::missing_schemas(rendered);
+pub(crate) fn without_schema(entrypoint: &Entrypoint, verbose: bool) -> Option<String> {
+    let mut missing = Vec::from_iter(&entrypoint.without_schema);
     missing.sort_by_key(|kind| std::cmp::Reverse(kind.objects));
     let total: usize = missing.iter().map(|kind| kind.objects).sum();
     let shown = missing
@@ -38,28 +37,30 @@ pub(crate) fn without_schema(rendered: &RenderedEntrypoint, verbose: bool) -> Op
 }
 
 /// Counts the objects without a schema in all entrypoints.
-pub(crate) fn total_without_schema(entrypoints: &[RenderedEntrypoint]) -> Option<String> {
-    let kinds = entrypoints.iter().flat_map(validation::missing_schemas);
-    let total: usize = kinds.map(|kind| kind.objects).sum();
+pub(crate) fn total_without_schema(entrypoints: &[Entrypoint]) -> Option<String> {
+    let total: usize = entrypoints
+        .iter()
+        .map(Entrypoint::objects_without_schema)
+        .sum();
     (total > 0).then(|| format!("{} without a schema", count(total, "object")))
 }
 
 /// Summarises what was checked in one line.
-pub(crate) fn overview(rendered: &RenderedEntrypoint) -> String {
-    match rendered.standalone {
-        true => manifests(rendered),
-        false => crate::summary::components(&rendered.components),
+pub(crate) fn overview(entrypoint: &Entrypoint) -> String {
+    match entrypoint.is_standalone {
+        true => manifests(entrypoint),
+        false => crate::summary::components(&entrypoint.components),
     }
 }
 
 /// Describes what plain manifests were validated against.
-pub(crate) fn manifests(rendered: &RenderedEntrypoint) -> String {
-    let objects = rendered
+pub(crate) fn manifests(entrypoint: &Entrypoint) -> String {
+    let objects = entrypoint
         .components
         .iter()
-        .map(|component| component.objects().len())
+        .map(|component| component.objects)
         .sum();
-    let assumed = if rendered.versions.kubernetes_is_guess {
+    let assumed = if entrypoint.versions.kubernetes_is_guess {
         " (assumed)"
     } else {
         ""
@@ -67,6 +68,6 @@ pub(crate) fn manifests(rendered: &RenderedEntrypoint) -> String {
     format!(
         "validated {} against Kubernetes {}{assumed}",
         count(objects, "object"),
-        rendered.versions.kubernetes
+        entrypoint.versions.kubernetes
     )
 }

@@ -2,12 +2,11 @@
 
 mod folded;
 
-use link::Assumption;
-use lint::{Finding, Severity};
+use lint::{Severity, Status};
 
-use crate::Run;
 use crate::coverage::Coverage;
 use crate::format::count;
+use crate::resolved::{Finding, Report, Standing};
 use crate::status::is_hidden;
 
 /// The maximum number of new assumptions listed without `-v`.
@@ -20,8 +19,6 @@ pub struct View<'a> {
     pub verbose: bool,
     /// The timing rules that the user has selected or given a severity.
     pub requested_advice: Vec<&'a str>,
-    /// The assumptions that the base revision does not make.
-    pub new_assumptions: &'a [Assumption],
     /// The line about findings that do not concern the requested paths. Only text prints it.
     pub omitted: Option<&'a str>,
     /// The declarations that `fluxlint init` would add, if there are any.
@@ -85,11 +82,12 @@ impl View<'_> {
     }
 
     /// Returns why a finding is not listed, or `None` if it is.
-    pub(crate) fn fold(&self, finding: &Finding) -> Option<Fold> {
+    pub(crate) fn fold(&self, finding: impl Into<Standing>) -> Option<Fold> {
+        let finding = finding.into();
         match finding.severity {
             _ if self.verbose => None,
             _ if is_hidden(finding) => Some(Fold::Note),
-            _ if finding.is_existing() => Some(Fold::Existing),
+            _ if finding.status == Some(Status::Existing) => Some(Fold::Existing),
             Severity::Warning if self.is_unrequested_advice(finding) => Some(Fold::Advice),
             _ => None,
         }
@@ -97,13 +95,18 @@ impl View<'_> {
 
     /// Whether `--unsafe-fixes` applies to a finding: it is a listed warning or error, or `--only`
     /// names its rule.
-    pub fn allows_guess(&self, finding: &Finding) -> bool {
+    pub fn allows_guess(&self, finding: &lint::Finding) -> bool {
+        self.lists_guess(finding.into())
+    }
+
+    pub(crate) fn lists_guess(&self, finding: Standing) -> bool {
         self.fixes.is_some_and(|offer| offer.names_rules)
             || finding.severity >= Severity::Warning && self.fold(finding).is_none()
     }
 
-    pub(crate) fn is_unrequested_advice(&self, finding: &Finding) -> bool {
-        finding.is_advisory() && !self.requested_advice.contains(&finding.rule)
+    pub(crate) fn is_unrequested_advice(&self, finding: impl Into<Standing>) -> bool {
+        let finding = finding.into();
+        finding.is_advisory && !self.requested_advice.contains(&finding.rule)
     }
 
     /// Counts groups of similar findings, given as their first finding and their size.
@@ -138,14 +141,14 @@ impl View<'_> {
 
     /// Returns a line for each new assumption, for the existing findings and for timing advice.
     /// Names are in backticks, and nothing is escaped.
-    pub(crate) fn remarks(&self, run: &Run<'_>, tally: &Tally) -> Vec<String> {
-        let assumptions = crate::assumptions::sorted(self.new_assumptions.iter());
+    pub(crate) fn remarks(&self, report: &Report, tally: &Tally) -> Vec<String> {
+        let assumptions = crate::assumptions::sorted(report.new_assumptions.iter());
         let limit = match self.verbose {
             true => usize::MAX,
             false => MAX_ASSUMPTIONS,
         };
         let mut lines = Vec::from_iter(assumptions.iter().take(limit).map(|assumption| {
-            let text = crate::assumptions::describe(assumption, &run.repository.texts);
+            let text = crate::assumptions::describe(assumption);
             format!("new assumption: {text}")
         }));
         if assumptions.len() > limit {
@@ -165,7 +168,7 @@ impl View<'_> {
             ));
         }
         if !self.verbose {
-            lines.extend(folded::lines(run));
+            lines.extend(folded::lines(report));
         }
         lines
     }

@@ -6,9 +6,9 @@ use std::time::Instant;
 use engine::internal::{Analyses, Budget, FixOptions, Fixed, Focus};
 use engine::{Analysis, AnalysisOptions, Comparison, Error, Host, Project, RenderOptions};
 use init::internal::Benefit;
-use lint::{Finding, Notice, Selection, Severity};
-use report::internal::{self as formats, FixOffer, InitOffer, View};
-use report::{MapPath, Run, ShardResult};
+use lint::{Notice, Selection, Severity};
+use report::internal::{self as formats, FixOffer, InitOffer, Inputs, Report, View};
+use report::{MapPath, ShardResult};
 use upstream::{Engine, Role};
 use yaml::Text;
 
@@ -324,6 +324,27 @@ fn selection_view(args: &ReportArgs, verbose: bool, config: &config::Config) -> 
     }
 }
 
+/// Passes the redacted results of an analysis to `read`, without its duration and its coverage.
+pub fn with_inputs<T>(
+    analysis: &Analysis,
+    notices: &[Notice],
+    read: impl FnOnce(Inputs<'_>) -> T,
+) -> T {
+    output::protect(analysis.snapshot());
+    read(Inputs {
+        version: env!("CARGO_PKG_VERSION"),
+        elapsed: Default::default(),
+        repository: &analysis.snapshot().redacted_repository(),
+        results: analysis.results(),
+        notices,
+        coverage: Default::default(),
+        assumptions: &analysis.assumptions(),
+        new_assumptions: engine::internal::new_assumptions(analysis),
+        impacts: analysis.impacts(),
+        can_fail: &|finding| analysis.is_failure(finding, Severity::Info),
+    })
+}
+
 /// The settings of the reports of one analysis.
 pub struct Reports<'a> {
     pub args: &'a ReportArgs,
@@ -345,37 +366,33 @@ pub struct Reports<'a> {
 impl Reports<'_> {
     /// Writes all requested reports, with an additional notice.
     pub fn write(&self, analysis: &Analysis, notice: Option<Notice>) -> Result<(), Error> {
-        output::protect(analysis.snapshot());
-        let repository = analysis.snapshot().redacted_repository();
-        let mut run = Run {
-            version: env!("CARGO_PKG_VERSION"),
-            elapsed: self.started.elapsed(),
-            repository: &repository,
-            notices: analysis.notices().iter().cloned().chain(notice).collect(),
-            judged: analysis.results().to_vec(),
-        };
-        let (args, coverage) = (self.args, coverage::of_analysis(analysis));
-        let additional =
-            (args.reports.iter()).map(|(format, file)| (*format, Some(file.as_path())));
-        let notices = run.notices.len();
+        let notices = Vec::from_iter(analysis.notices().iter().cloned().chain(notice));
+        let report = with_inputs(analysis, &notices, |inputs| {
+            Report::new(&Inputs {
+                elapsed: self.started.elapsed(),
+                coverage: coverage::of_analysis(analysis),
+                ..inputs
+            })
+        });
+        // The text has a place of its own for this line.
+        let with_omitted = self
+            .omitted
+            .as_ref()
+            .map(|line| report.clone().with_notice(line));
+        let args = self.args;
+        let additional = args
+            .reports
+            .iter()
+            .map(|(format, file)| (*format, Some(file.as_path())));
         for (format, file) in additional.chain([(args.format, args.output.as_deref())]) {
-            let is_text = matches!(format, ReportFormat::Text);
-            run.notices.truncate(notices);
-            if let (Some(line), false) = (&self.omitted, is_text) {
-                let message = line.as_str().into();
-                run.notices.push(Notice {
-                    message,
-                    span: None,
-                });
-            }
             let content = Content {
-                run: &run,
-                coverage: &coverage,
-                assumptions: &analysis.assumptions(),
-                impacts: analysis.impacts(),
+                report: match (format, &with_omitted) {
+                    (ReportFormat::Text, _) | (_, None) => &report,
+                    (_, Some(with_omitted)) => with_omitted,
+                },
                 view: self.view(analysis, format),
                 paths: self.paths,
-                fails: &|finding| analysis.is_failure(finding, args.fail_on.severity()),
+                threshold: args.fail_on.severity(),
                 shard: self.shard.as_ref(),
                 quiet: self.quiet,
             };
@@ -388,13 +405,13 @@ impl Reports<'_> {
             output::eprint(line);
         }
         if self.fails {
-            self.explain_failure(&run, analysis);
+            self.explain_failure(&report);
         }
         Ok(())
     }
 
     /// Prints why the run fails to standard error, if only files have a readable report.
-    fn explain_failure(&self, run: &Run<'_>, analysis: &Analysis) {
+    fn explain_failure(&self, report: &Report) {
         let args = self.args;
         let is_readable = matches!(args.format, ReportFormat::Text | ReportFormat::Github);
         let files = (args.output.iter()).chain(args.reports.iter().map(|(_, file)| file));
@@ -402,8 +419,7 @@ impl Reports<'_> {
         if files.is_empty() || is_readable && args.output.is_none() {
             return;
         }
-        let fails = |finding: &Finding| analysis.is_failure(finding, args.fail_on.severity());
-        let headlines = formats::headlines(run, &fails);
+        let headlines = formats::headlines(report, args.fail_on.severity());
         output::eprint(&format!("{headlines}failed; see {}", files.join(", ")));
     }
 
@@ -412,7 +428,6 @@ impl Reports<'_> {
         let view = selection_view(self.args, self.verbose, analysis.snapshot().config());
         View {
             fixes: view.fixes.filter(|_| self.offers_fixes),
-            new_assumptions: engine::internal::new_assumptions(analysis),
             omitted: self.omitted.as_deref(),
             init: match format {
                 ReportFormat::Text => self.init_offer(analysis),

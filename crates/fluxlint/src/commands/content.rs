@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use engine::Error;
-use lint::Finding;
-use report::internal::{self as formats, Coverage, Impact, View};
-use report::{MapPath, Run, ShardResult, TextOptions};
+use lint::Severity;
+use report::internal::{self as formats, Report, View};
+use report::{MapPath, ShardResult, TextOptions};
 
 use crate::cli::ReportFormat;
 use crate::job_log::Syntax;
@@ -13,14 +13,11 @@ use crate::output;
 
 /// The input of every format.
 pub struct Content<'a> {
-    pub run: &'a Run<'a>,
-    pub coverage: &'a Coverage,
-    pub assumptions: &'a [&'a [link::Assumption]],
-    pub impacts: &'a [Impact],
+    pub report: &'a Report,
     pub view: View<'a>,
     pub paths: MapPath<'a>,
-    /// Whether a finding fails the run.
-    pub fails: &'a dyn Fn(&Finding) -> bool,
+    /// The lowest severity that fails the run.
+    pub threshold: Severity,
     pub shard: Option<&'a ShardResult>,
     pub quiet: bool,
 }
@@ -38,15 +35,7 @@ impl Content<'_> {
     }
 
     fn render(&self, format: ReportFormat, width: Option<usize>) -> String {
-        let Content {
-            run,
-            coverage,
-            assumptions,
-            impacts,
-            paths,
-            ..
-        } = *self;
-        let view = &self.view;
+        let (report, view, paths) = (self.report, &self.view, self.paths);
         match format {
             ReportFormat::Text => {
                 let options = TextOptions {
@@ -54,17 +43,15 @@ impl Content<'_> {
                     quiet: self.quiet,
                     width: width.unwrap_or(TextOptions::default().width),
                 };
-                formats::text(run, coverage, assumptions, impacts, options, view)
+                formats::text(report, options, view)
             }
-            ReportFormat::Json => {
-                formats::json(run, coverage, assumptions, impacts, self.shard.cloned())
-            }
-            ReportFormat::Sarif => formats::sarif(run, coverage, paths),
-            ReportFormat::Gitlab => formats::gitlab(run, coverage, paths),
-            ReportFormat::Github => formats::github(run, coverage, view.verbose, paths),
-            ReportFormat::Junit => formats::junit(run, coverage, self.fails),
-            ReportFormat::Markdown => formats::markdown(run, coverage, impacts, view),
-            ReportFormat::Html => formats::html(run, coverage, impacts, view),
+            ReportFormat::Json => formats::json(report, self.shard.cloned()),
+            ReportFormat::Sarif => formats::sarif(report, paths),
+            ReportFormat::Gitlab => formats::gitlab(report, paths),
+            ReportFormat::Github => formats::github(report, view.verbose, paths),
+            ReportFormat::Junit => formats::junit(report, self.threshold),
+            ReportFormat::Markdown => formats::markdown(report, view),
+            ReportFormat::Html => formats::html(report, view),
         }
     }
 }

@@ -85,13 +85,10 @@ fn write(merged: &MergedReport, args: &MergeArgs, quiet: bool) -> Result<(), Err
                 output::write_verbatim(&escape(&merged.json(), Syntax::Plain), file)?;
             }
             (Some(restored), _) => Content {
-                run: &restored.run(),
-                coverage: &restored.coverage,
-                assumptions: &restored.assumptions(),
-                impacts: &restored.impacts,
+                report: &restored.report,
                 view: restored.view(args.verbose),
                 paths: &|file| restored.git_path(file),
-                fails: &|finding| restored.is_failure(finding, args.fail_on.severity()),
+                threshold: args.fail_on.severity(),
                 shard: None,
                 quiet,
             }

@@ -5,9 +5,9 @@ use std::path::Path;
 
 use clap::ValueEnum;
 use engine::{Analysis, Deferred, ShardInfo};
-use lint::{Finding, Severity};
+use lint::Severity;
 use report::ShardResult;
-use report::internal::{Recorder, View};
+use report::internal::{Recording, View};
 use vfs::GitRepository;
 
 use crate::cli::{BaselineArgs, CheckArgs, ReportArgs, ReportFormat};
@@ -65,21 +65,20 @@ fn record(
     view: &View<'_>,
     section: &mut ShardResult,
 ) {
-    output::protect(analysis.snapshot());
-    let repository = analysis.snapshot().redacted_repository();
-    let paths = project::git_paths(&revisions.head);
-    let can_fail = |finding: &Finding| analysis.is_failure(finding, Severity::Info);
-    let mut recorder = Recorder::new(&repository.texts, &paths, &output::redacted, &can_fail);
-    let results = analysis.results().iter().zip(analysis.assumptions());
-    for (index, (rendered, (result, assumptions))) in
-        repository.worlds.iter().zip(results).enumerate()
-    {
-        let own = (deferred.findings.iter()).filter(|(entrypoint, ..)| *entrypoint == index);
-        let own = own.map(|(_, finding, condition)| (finding, &condition.claim));
-        recorder.entrypoint(rendered, result, assumptions, own);
-    }
-    let notices = deferred.notices.iter().map(|(notice, _)| notice);
-    recorder.finish(analysis.notices().iter().chain(notices), view, section);
+    let undecided = deferred.notices.iter().map(|(notice, _)| notice);
+    let notices = Vec::from_iter(analysis.notices().iter().chain(undecided).cloned());
+    let findings = deferred.findings.iter();
+    let findings = findings.map(|(index, finding, it)| (*index, finding, it.claim.as_str()));
+    check::with_inputs(analysis, &notices, |inputs| {
+        let recording = Recording {
+            inputs,
+            deferred: findings.collect(),
+            view,
+            paths: &project::git_paths(&revisions.head),
+            redact: &output::redacted,
+        };
+        report::internal::record(&recording, section);
+    });
 }
 
 /// Returns the highest threshold of `--fail-on` that `fails` accepts.

@@ -17,7 +17,6 @@ pub(crate) mod missing;
 pub(crate) mod need;
 pub(crate) mod resource;
 pub(crate) mod runtime;
-pub(crate) mod stored;
 pub(crate) mod timing;
 
 pub(crate) use apply_policy::*;

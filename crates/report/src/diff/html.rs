@@ -2,12 +2,12 @@
 
 use std::fmt::Write;
 
-use impact::{Action, Impact, ObjectDiff};
+use impact::{Action, ObjectDiff};
 
 use super::DiffReport;
 use super::outline::{Summary, heading, lines};
-use crate::Run;
 use crate::escape::{html as escape, xml};
+use crate::resolved::Report;
 
 /// The number of lines above which an object is collapsed.
 const MAX_OPEN_LINES: usize = 60;
@@ -39,8 +39,8 @@ impl DiffReport {
 }
 
 /// Renders the impact section of `check --base`.
-pub(crate) fn impact(run: &Run<'_>, impacts: &[Impact], verbose: bool) -> String {
-    Summary::of_run(run, impacts, verbose)
+pub(crate) fn impact(report: &Report, verbose: bool) -> String {
+    Summary::of_report(report, verbose)
         .into_iter()
         .map(|impact| summary("h2", impact))
         .collect()

@@ -2,14 +2,14 @@
 
 use std::fmt::Write;
 
-use impact::{Impact, ObjectDiff};
+use impact::ObjectDiff;
 
 use super::DiffReport;
 use super::outline::{Summary, heading, lines};
-use crate::Run;
 use crate::escape::{fenced, html_in_markdown, markdown as escape};
 use crate::format::{abridge, count};
 use crate::markdown::MAX_BYTES;
+use crate::resolved::Report;
 
 /// The marker by which a CI job finds its previous comment.
 const COMMENT_MARKER: &str = "<!-- fluxlint diff -->";
@@ -83,8 +83,8 @@ impl DiffReport {
 }
 
 /// Renders the impact section of `check --base`.
-pub(crate) fn impact(run: &Run<'_>, impacts: &[Impact], verbose: bool) -> String {
-    let texts = Summary::of_run(run, impacts, verbose)
+pub(crate) fn impact(report: &Report, verbose: bool) -> String {
+    let texts = Summary::of_report(report, verbose)
         .into_iter()
         .map(|impact| summary(Rank::Impact, impact).text);
     within(MAX_SECTION_BYTES, texts, "more affected entrypoint")

@@ -5,9 +5,8 @@ use impact::{
 };
 
 use super::DiffReport;
-use crate::Run;
-use crate::document::directory;
 use crate::format::{count, duration};
+use crate::resolved::Report;
 use crate::summary::shows_times;
 
 const ACTIONS: [Action; 3] = [Action::Added, Action::Changed, Action::Removed];
@@ -23,12 +22,15 @@ pub(super) struct Summary {
 
 impl Summary {
     /// Summarises the entrypoints of a run that a change affects.
-    pub fn of_run(run: &Run<'_>, impacts: &[Impact], verbose: bool) -> Vec<Self> {
-        (run.repository.worlds.iter().zip(&run.judged).zip(impacts))
+    pub fn of_report(report: &Report, verbose: bool) -> Vec<Self> {
+        report
+            .entrypoints
+            .iter()
+            .zip(&report.impacts)
             .filter(|(_, impact)| !impact.is_empty())
-            .map(|((rendered, result), impact)| {
-                let mut summary = Self::of_impact(&directory(&rendered.entrypoint), impact);
-                if shows_times(result, verbose) {
+            .map(|(entrypoint, impact)| {
+                let mut summary = Self::of_impact(&entrypoint.name(), impact);
+                if shows_times(entrypoint, verbose) {
                     summary.add("rollout", impact.rollout.iter().map(rollout_time));
                 }
                 summary

@@ -3,12 +3,12 @@
 use std::fmt::Write;
 
 use anstyle::{AnsiColor, Style};
-use impact::{Impact, ObjectDiff};
+use impact::ObjectDiff;
 
 use super::DiffReport;
 use super::outline::{Summary, heading, lines};
-use crate::Run;
 use crate::format::clean;
+use crate::resolved::Report;
 
 const BOLD: Style = Style::new().bold();
 
@@ -44,8 +44,8 @@ impl DiffReport {
 }
 
 /// Renders the impact section of `check --base`.
-pub(crate) fn impact(run: &Run<'_>, impacts: &[Impact], verbose: bool) -> String {
-    let summaries = Summary::of_run(run, impacts, verbose).into_iter();
+pub(crate) fn impact(report: &Report, verbose: bool) -> String {
+    let summaries = Summary::of_report(report, verbose).into_iter();
     summaries
         .map(|full| summary(if verbose { full } else { full.shortened() }))
         .collect()

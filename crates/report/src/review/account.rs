@@ -8,6 +8,9 @@ use super::part::{Condition, Part, Weight};
 use super::wording::list;
 use crate::format::count;
 
+/// The label of the gaps that fail a review.
+pub(super) const NOT_PROVEN: &str = "not proven";
+
 /// The remedy for a review that is not proven.
 const UNPROVEN_HELP: &str = "check this in another way, then pass `--allow-unproven`";
 
@@ -122,7 +125,7 @@ impl Review {
     /// Returns the gaps that affect the answer, without empty lists.
     pub(super) fn gaps(&self) -> Vec<GapList> {
         let weights = [
-            ("not proven", &self.not_proven, Some(UNPROVEN_HELP)),
+            (NOT_PROVEN, &self.not_proven, Some(UNPROVEN_HELP)),
             ("not verified", &self.not_verified, None),
         ];
         let mut lists = Vec::new();

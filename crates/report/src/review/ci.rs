@@ -1,38 +1,41 @@
 //! Renders a review for CI services: GitHub annotations, GitLab Code Quality and SARIF.
 
-use std::fmt::Write;
+use lint::Severity;
+use serde_json::json;
 
-use serde_json::{Value, json};
-
-use super::document::{Item, Level, Line, Review};
-use crate::escape::{github_log, github_message, github_property};
+use super::account::NOT_PROVEN;
+use super::document::{Item, Line, Review};
+use crate::escape::github_log;
 use crate::fingerprint::digest;
-use crate::format::clean;
+use crate::format::{clean, pretty_json};
+use crate::github::Annotation;
+use crate::gitlab::{self, Issue};
 use crate::sarif;
-use crate::text::severity_name;
 
 impl Review {
     /// Renders workflow commands. The log lists the findings that GitHub does not annotate.
     pub fn github(&self) -> String {
         let mut out = format!("{}\n", github_log(&self.headline()));
         for item in &self.findings {
-            let at = (item.location.as_ref())
-                .map(|at| format!("file={},line={},", github_property(&at.file), at.line));
-            let _ = writeln!(
-                out,
-                "::{} {}title={}::{}",
-                severity_name(item.severity()),
-                at.unwrap_or_default(),
-                github_property(&format!("{} {}", item.rule, item.name)),
-                github_message(&self.description(item).join("\n"))
-            );
+            let annotation = Annotation {
+                severity: item.severity(),
+                position: item
+                    .location
+                    .as_ref()
+                    .map(|at| (at.file.clone(), at.line, None)),
+                title: &format!("{} {}", item.rule, item.name),
+                message: &self.description(item).join("\n"),
+            };
+            annotation.write(&mut out);
         }
         for (label, gap) in self.labelled_gaps() {
-            let _ = writeln!(
-                out,
-                "::warning title={label}::{}",
-                github_message(&clean(&gap))
-            );
+            let annotation = Annotation {
+                severity: Severity::Warning,
+                position: None,
+                title: label,
+                message: &clean(&gap),
+            };
+            annotation.write(&mut out);
         }
         let rows = self.rows(true).into_iter();
         let rows = rows.map(|row| format!("{} {}: {}", row.action.name(), row.names, row.summary));
@@ -45,49 +48,34 @@ impl Review {
 
     /// Renders a Code Quality report with a trailing newline.
     pub fn gitlab(&self) -> String {
-        let issue = |description: String, check: &str, print: &str, severity, at: Option<&Line>| {
-            let (path, line) = self.position(at);
-            json!({
-                "description": description,
-                "check_name": check,
-                "fingerprint": print,
-                "severity": severity,
-                "location": { "path": path, "lines": { "begin": line } },
-            })
-        };
         let findings = self.findings.iter().map(|item| {
-            let severity = match item.severity {
-                Level::Error => "critical",
-                Level::Warning => "minor",
-            };
-            let text = format!("{}: {}", item.name, self.description(item).join(". "));
-            issue(
-                text,
-                &item.rule,
-                &item.fingerprint,
-                severity,
-                item.location.as_ref(),
-            )
+            let (path, line) = self.position(item.location.as_ref());
+            Issue {
+                description: format!("{}: {}", item.name, self.description(item).join(". ")),
+                check_name: item.rule.clone(),
+                fingerprint: item.fingerprint.clone(),
+                severity: gitlab::severity(item.severity()),
+                path: path.into(),
+                line,
+            }
         });
         let gaps = self.labelled_gaps().enumerate().map(|(at, (label, gap))| {
-            let check = label.replace(' ', "-");
-            // Names can contain secrets, so they are not hashed.
-            let print = digest([&check, &at.to_string()].into_iter().map(String::as_str));
-            let severity = if check == "not-proven" {
-                "major"
-            } else {
-                "minor"
-            };
-            issue(
-                format!("{label}: {}", clean(&gap)),
-                &check,
-                &print,
-                severity,
-                None,
-            )
+            let (check_name, (path, line)) = (label.replace(' ', "-"), self.position(None));
+            Issue {
+                description: format!("{label}: {}", clean(&gap)),
+                // Names can contain secrets, so they are not hashed.
+                fingerprint: digest([check_name.as_str(), &at.to_string()].into_iter()),
+                severity: if label == NOT_PROVEN {
+                    "major"
+                } else {
+                    "minor"
+                },
+                check_name,
+                path: path.into(),
+                line,
+            }
         });
-        let issues = Vec::from_iter(findings.chain(gaps));
-        serde_json::to_string_pretty(&issues).unwrap_or_default() + "\n"
+        gitlab::write(findings.chain(gaps))
     }
 
     /// Renders a SARIF log with a trailing newline.
@@ -95,33 +83,32 @@ impl Review {
         let results = self.findings.iter().map(|item| {
             let (path, line) = self.position(item.location.as_ref());
             let lines = Vec::from_iter(self.description(item).iter().map(|it| sarif::plain(it)));
-            json!({
-                "ruleId": item.rule,
-                "level": severity_name(item.severity()),
-                "message": { "text": lines.join("\n") },
-                "locations": [{ "physicalLocation": {
-                    "artifactLocation": sarif::artifact(path),
-                    "region": { "startLine": line },
-                }}],
-                "partialFingerprints": { "fluxlint/v1": item.fingerprint },
-                "baselineState": "new",
-                "properties": { "entrypoints": item.entrypoints, "components": item.components },
-            })
+            let outcome = sarif::Outcome {
+                rule: &item.rule,
+                severity: item.severity(),
+                message: lines.join("\n"),
+                location: sarif::line_location(path, line),
+                fingerprint: &item.fingerprint,
+                entrypoints: &item.entrypoints,
+                components: &item.components,
+                is_existing: Some(false),
+                help: item.help.as_deref(),
+                fix: &[],
+            };
+            outcome.into_json(&str::to_owned)
         });
-        let mut rules = Vec::from_iter(self.findings.iter().map(|item| item.rule.as_str()));
-        rules.sort_unstable();
-        rules.dedup();
+        let rules = sarif::sorted_rules(self.findings.iter().map(|item| item.rule.as_str()));
         let mut log = sarif::log(&self.version, &rules, results.collect());
         let gaps = self
             .labelled_gaps()
             .map(|(label, gap)| format!("{label}: {gap}"));
         let notifications = gaps.chain(self.notices.clone()).chain(self.omissions());
-        let notifications = notifications
-            .map(|text| json!({ "level": "warning", "message": { "text": sarif::plain(&text) } }));
         let run = &mut log["runs"][0];
-        run["invocations"][0]["toolExecutionNotifications"] = Value::from_iter(notifications);
+        run["invocations"][0]["toolExecutionNotifications"] = notifications
+            .map(|text| sarif::notification(&text))
+            .collect();
         run["properties"] = json!({ "verdict": self.verdict, "summary": clean(&self.summary) });
-        serde_json::to_string_pretty(&log).unwrap_or_default() + "\n"
+        pretty_json(&log)
     }
 
     fn labelled_gaps(&self) -> impl Iterator<Item = (&'static str, String)> {

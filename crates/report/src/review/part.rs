@@ -1,8 +1,6 @@
 //! Converts the results of one entrypoint to strings that outlive its snapshot.
 
-use annotate_snippets::Renderer;
 use impact::internal::Row;
-use lint::internal::{is_at_removed_line, origin};
 use lint::{Finding, Severity};
 use model::RenderedEntrypoint;
 use serde::{Deserialize, Serialize};
@@ -11,10 +9,8 @@ use yaml::SourceMap;
 use super::document::{Change, Item, Level, Line, Silenced, Unproven};
 use crate::MapPath;
 use crate::document::directory;
-use crate::excerpt::Excerpts;
 use crate::fingerprint::{digest, fingerprint};
-use crate::group::Group;
-use crate::order::LocatedFinding;
+use crate::resolved;
 use crate::text::format_note;
 
 /// The effect of a gap on the answer.
@@ -151,29 +147,20 @@ impl Part {
 /// Resolves the locations of findings, and quotes their lines.
 pub struct Reader<'a> {
     source_map: &'a SourceMap,
-    excerpts: Excerpts<'a>,
     paths: MapPath<'a>,
 }
 
 impl<'a> Reader<'a> {
     /// Creates a reader for the findings of the head.
     pub fn new(source_map: &'a SourceMap, paths: MapPath<'a>) -> Self {
-        Reader {
-            source_map,
-            excerpts: Excerpts::new(source_map, Renderer::plain()),
-            paths,
-        }
+        Reader { source_map, paths }
     }
 
     /// Records an error or warning of an entrypoint. An existing one is only counted.
-    pub fn add(&mut self, part: &mut Part, rendered: &RenderedEntrypoint, finding: &Finding) {
-        let owner = (finding.components.first())
-            .and_then(|key| rendered.components.iter().find(|one| one.key == *key));
-        let locate = |span: Option<yaml::Span>| {
-            let own = span.and_then(|span| self.source_map.location(span));
-            own.or_else(|| self.source_map.location(owner?.span()))
-        };
-        let location = locate(finding.span);
+    pub fn add(&self, part: &mut Part, rendered: &RenderedEntrypoint, finding: &Finding) {
+        let owner = |key: &_| resolved::owner(rendered, key);
+        let finding = resolved::Finding::new(finding, self.source_map, &owner);
+        let location = finding.site();
         let severity = match finding.severity {
             Severity::Info => return,
             _ if finding.is_existing() => {
@@ -184,16 +171,7 @@ impl<'a> Reader<'a> {
             Severity::Warning => Level::Warning,
             Severity::Error => Level::Error,
         };
-        let group = Group {
-            first: LocatedFinding {
-                finding,
-                location: None,
-            },
-            components: Vec::new(),
-            entrypoints: Vec::new(),
-        };
-        let reported_at = locate(origin(finding));
-        let removed = is_at_removed_line(finding);
+        let removed = finding.is_at_removed_line;
         let notes = finding.details.iter();
         let notes = notes.take(finding.details.len() - usize::from(removed));
         part.findings.push(Item {
@@ -206,14 +184,14 @@ impl<'a> Reader<'a> {
                 file: (self.paths)(&at.file),
                 line: at.line,
                 removed,
-                source: self.excerpts.line(&at).map(|(line, _)| line),
+                source: at.excerpt().map(|excerpt| excerpt.line),
             }),
             components: finding.components.iter().map(ToString::to_string).collect(),
             objects: finding.object.iter().map(ToString::to_string).collect(),
             entrypoints: vec![part.entrypoint.clone()],
-            notes: notes.map(|it| format_note(it, self.source_map)).collect(),
+            notes: notes.map(format_note).collect(),
             help: finding.help.as_ref().map(ToString::to_string),
-            fingerprint: fingerprint(&group, reported_at.as_ref().map(|at| &*at.file), 0),
+            fingerprint: fingerprint(&finding, 0),
         });
     }
 }

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use lint::Severity;
 use lint::internal::{Missed, UNREAD_VALUE, properties};
-use lint::{Finding, Severity};
 
-use crate::Run;
 use crate::format::count;
+use crate::resolved::{Finding, Report};
 
 /// The maximum number of releases that a line names.
 const MAX_NAMES: usize = 3;
 
 /// Returns a line for what is assumed to come from outside Git, and one for values without effect.
-pub(crate) fn lines(run: &Run<'_>) -> Vec<String> {
-    let all = run.judged.iter().flat_map(|result| &result.findings);
-    let notes: Vec<&Finding> = all
+pub(crate) fn lines(report: &Report) -> Vec<String> {
+    let notes: Vec<&Finding> = report
+        .findings()
         .filter(|it| it.severity == Severity::Info && !it.is_existing())
         .collect();
     [outside(&notes), unread_values(&notes)]

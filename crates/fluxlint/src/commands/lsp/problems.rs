@@ -5,8 +5,9 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use engine::{Analysis, DependencyGraph, Error, Project, Snapshot};
-use lint::{Detail, Finding, Severity};
+use lint::{Finding, Severity};
 use model::{ComponentKey, State};
+use report::internal::{self as resolved, Detail, Location};
 use yaml::Span;
 
 use super::text::line_at;
@@ -107,6 +108,16 @@ impl Locator<'_> {
         ))
     }
 
+    fn site_at(&self, location: Option<&Location>) -> Option<Site> {
+        let location = location?;
+        let (text, range) = location.source()?;
+        Some(Site::new(
+            &(self.path_of)(&location.file)?,
+            text.clone(),
+            range,
+        ))
+    }
+
     fn component(&self, graph: &DependencyGraph, key: &ComponentKey) -> Option<Site> {
         let mut components = graph.entrypoint().components.iter();
         let component = components.find(|component| component.key == *key)?;
@@ -115,28 +126,32 @@ impl Locator<'_> {
 
     /// Returns one problem for each location of the finding with the given index.
     pub fn expand(&self, graph: &DependencyGraph, finding: &Finding, index: usize) -> Vec<Problem> {
-        let problem =
-            |message: &str, span: Option<Span>, notes: &[Detail], owner: Option<&ComponentKey>| {
-                let notes = notes.iter().take(MAX_NOTES);
-                let notes = notes.map(|note| {
-                    (
-                        note.message.to_string(),
-                        self.site(note.span.unwrap_or_default()),
-                    )
-                });
-                let notes = Vec::from_iter(notes);
-                let own = span.and_then(|span| self.site(span));
-                let site = (own.clone())
-                    .or_else(|| self.component(graph, owner?))
-                    .or_else(|| notes.iter().find_map(|(_, site)| site.clone()));
-                Problem {
-                    rule: Some(finding.rule),
-                    help: finding.help.as_ref().map(ToString::to_string),
-                    notes,
-                    is_suppressible: own.is_some(),
-                    ..Problem::new(site, finding.severity, message.into())
-                }
-            };
+        let others = finding
+            .members
+            .iter()
+            .filter(|member| member.span != finding.span);
+        let others = Vec::from_iter(others.filter_map(|member| self.site(member.span?)));
+        let finding = resolved::Finding::new(finding, self.snapshot.source_map(), &|_| None);
+        let problem = |message: &str,
+                       location: Option<&Location>,
+                       notes: &[Detail],
+                       owner: Option<&ComponentKey>| {
+            let notes = notes.iter().take(MAX_NOTES);
+            let notes =
+                notes.map(|it| (it.message.to_string(), self.site_at(it.location.as_ref())));
+            let notes = Vec::from_iter(notes);
+            let own = self.site_at(location);
+            let site = (own.clone())
+                .or_else(|| self.component(graph, owner?))
+                .or_else(|| notes.iter().find_map(|(_, site)| site.clone()));
+            Problem {
+                rule: Some(finding.rule),
+                help: finding.help.as_ref().map(ToString::to_string),
+                notes,
+                is_suppressible: own.is_some(),
+                ..Problem::new(site, finding.severity, message.into())
+            }
+        };
         let (details, members) = (&finding.details, finding.members.iter().enumerate());
         let mut starts =
             Vec::from_iter(members.filter_map(|(at, one)| Some((at, one.first_note?))));
@@ -147,7 +162,12 @@ impl Locator<'_> {
                 let (first, notes) = details.get(start.1..end.1)?.split_first()?;
                 Some(Problem {
                     origin: Some((index, start.0..end.0)),
-                    ..problem(&first.message, first.span, notes, first.component.as_ref())
+                    ..problem(
+                        &first.message,
+                        first.location.as_ref(),
+                        notes,
+                        first.component.as_ref(),
+                    )
                 })
             });
             return parts.collect();
@@ -156,15 +176,12 @@ impl Locator<'_> {
             origin: Some((index, 0..finding.members.len())),
             ..problem(
                 &finding.message,
-                finding.span,
+                finding.location.as_ref(),
                 details,
                 finding.components.first(),
             )
         };
-        let others = (finding.members.iter())
-            .filter(|member| member.span != finding.span)
-            .filter_map(|member| self.site(member.span?));
-        let others = others.map(|site| Problem {
+        let others = others.into_iter().map(|site| Problem {
             site: Some(site),
             is_suppressible: false,
             ..main.clone()

@@ -185,7 +185,7 @@ impl Reviewer<'_> {
             touches_all: is_upgrade,
         })?;
         let (snapshot, paths) = (comparison.head(), project::git_paths(head));
-        let add = |reader: &mut Reader<'_>,
+        let add = |reader: &Reader<'_>,
                    part: &mut Part,
                    rendered: &RenderedEntrypoint,
                    finding: &Finding| {
@@ -212,7 +212,7 @@ impl Reviewer<'_> {
             .iter()
             .chain(comparison.removed_entrypoints());
         let mut parts = Vec::from_iter(entrypoints.map(|it| Part::new(&it.entrypoint)));
-        let mut reader = Reader::new(snapshot.source_map(), &paths);
+        let reader = Reader::new(snapshot.source_map(), &paths);
         for ((part, compared), result) in parts
             .iter_mut()
             .zip(comparison.entrypoints())
@@ -223,11 +223,11 @@ impl Reviewer<'_> {
                 .extend(file.flat_map(|file| accept::declared(revisions, file)));
             part.upgrade = base::describe_upgrade(args, compared.base);
             for finding in &result.findings {
-                add(&mut reader, part, compared.head, finding);
+                add(&reader, part, compared.head, finding);
             }
         }
         let (resumed, postponed) = (findings.complete().0.head(), findings.postponed());
-        let mut resumed_reader = Reader::new(resumed.source_map(), &paths);
+        let resumed_reader = Reader::new(resumed.source_map(), &paths);
         for rendered in resumed.entrypoints() {
             let own = postponed
                 .iter()
@@ -236,7 +236,7 @@ impl Reviewer<'_> {
                 .iter_mut()
                 .find(|part| part.is_of(&rendered.entrypoint))
             {
-                own.for_each(|finding| add(&mut resumed_reader, part, rendered, finding));
+                own.for_each(|finding| add(&resumed_reader, part, rendered, finding));
             }
         }
         for (entrypoint, rows) in engine::internal::rows(comparison) {
@@ -283,12 +283,7 @@ impl Reviewer<'_> {
             deferred: (deferred.findings.into_iter())
                 .map(|(index, finding, condition)| {
                     let mut part = Part::new(&finding.entrypoint);
-                    add(
-                        &mut reader,
-                        &mut part,
-                        &snapshot.entrypoints()[index],
-                        &finding,
-                    );
+                    add(&reader, &mut part, &snapshot.entrypoints()[index], &finding);
                     (condition.claim, condition.subjects, part)
                 })
                 .collect(),

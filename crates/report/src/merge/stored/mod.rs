@@ -1,12 +1,12 @@
-//! The part of a shard's report from which `merge` rebuilds a [`crate::Run`] for the renderers.
+//! The part of a shard's report from which `merge` restores the resolved [`Report`].
 //!
-//! The layout is private to one version of fluxlint. It has what the renderers read and no more:
-//! no object, and no source text except the masked excerpts of findings. If a renderer starts to
-//! read something else, add it here.
+//! It has what the formats other than JSON read and no more: no object, and no source text except
+//! the masked excerpts of findings. Released shards have this layout, so a new field needs a default.
+//!
+//! [`Report`]: crate::resolved::Report
 
 mod record;
 mod restore;
-mod sources;
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -15,10 +15,11 @@ use lint::internal::Fixability;
 use lint::{Evidence, FindingSource, Severity};
 use serde::{Deserialize, Serialize};
 
-pub use record::Recorder;
+pub use record::{Recording, record};
 pub use restore::{Restored, restore};
 
 use crate::excerpt::Excerpt;
+use crate::resolved::{Fix, State};
 use crate::view::FixOffer;
 
 /// The analysis of one shard.
@@ -83,6 +84,8 @@ struct Entrypoint {
     externals: usize,
     unused_externals: Vec<Located>,
     suppressed: u32,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_unfetched: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -99,14 +102,6 @@ struct Component {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_suspended: bool,
     at: At,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-enum State {
-    Rendered,
-    Partial(String),
-    Opaque(String),
-    Failed,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -167,14 +162,6 @@ struct Detail {
     located: Located,
     #[serde(skip_serializing_if = "Option::is_none")]
     component: Option<String>,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-struct Fix {
-    file: String,
-    start: u32,
-    end: u32,
-    text: String,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -2,73 +2,86 @@
 
 use std::collections::HashMap;
 
-use annotate_snippets::Renderer;
-use lint::internal::{hashable, is_at_removed_line, origin};
-use lint::{EntrypointResult, Notice};
-use model::RenderedEntrypoint;
-use yaml::{SourceMap, Span};
+use yaml::Span;
 
 use super::{
-    AssumedResource, At, Component, Detail, Entrypoint, Finding, Fix, InitOffer, Located, Member,
-    Position, State, Status, StoredRun, Timing, Version,
+    AssumedResource, At, Component, Detail, Entrypoint, Finding, InitOffer, Located, Member,
+    Position, Status, StoredRun, Timing, Version,
 };
 use crate::ShardResult;
-use crate::coverage::reach::{self, ReachedByFile};
-use crate::document::directory;
+use crate::coverage::reach;
 use crate::entry::MapPath;
-use crate::excerpt::Excerpts;
 use crate::fingerprint::digest;
+use crate::resolved::{self, Content, Inputs, Location, Notice, Report};
 use crate::view::View;
 
-/// Collects what `merge` needs to write the formats other than JSON.
-pub struct Recorder<'a> {
-    source_map: &'a SourceMap,
-    paths: MapPath<'a>,
-    redact: &'a dyn Fn(&str) -> String,
-    can_fail: &'a dyn Fn(&lint::Finding) -> bool,
-    excerpts: Excerpts<'a>,
-    indices: HashMap<Span, usize>,
-    run: StoredRun,
-    reached: ReachedByFile,
+/// The results of a shard.
+pub struct Recording<'a> {
+    /// The decided results. The notices include the deferred ones.
+    pub inputs: Inputs<'a>,
+    /// The deferred findings, each with the index of its entrypoint and its claim.
+    pub deferred: Vec<(usize, &'a lint::Finding, &'a str)>,
+    /// The settings of the human-readable reports.
+    pub view: &'a View<'a>,
+    /// The conversion to paths from the root of the Git repository.
+    pub paths: MapPath<'a>,
+    /// Removes secrets from free text.
+    pub redact: &'a dyn Fn(&str) -> String,
 }
 
-impl<'a> Recorder<'a> {
-    /// Creates a recorder. `redact` removes secrets from free text, and `can_fail` selects the
-    /// findings that fail a run whose threshold they reach.
-    pub fn new(
-        source_map: &'a SourceMap,
-        paths: MapPath<'a>,
-        redact: &'a dyn Fn(&str) -> String,
-        can_fail: &'a dyn Fn(&lint::Finding) -> bool,
-    ) -> Self {
-        Recorder {
-            source_map,
-            paths,
-            redact,
-            can_fail,
-            excerpts: Excerpts::new(source_map, Renderer::plain()),
-            indices: HashMap::new(),
-            run: StoredRun::default(),
-            reached: ReachedByFile::new(),
+/// Adds what `merge` needs for the formats other than JSON to the `shard` section.
+pub fn record(recording: &Recording<'_>, section: &mut ShardResult) {
+    let Recording { inputs, view, .. } = recording;
+    let report = Report::new(inputs);
+    let mut recorder = Recorder {
+        recording,
+        indices: HashMap::new(),
+        run: StoredRun {
+            requested_advice: view
+                .requested_advice
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
+            new_assumptions: report.new_assumptions.iter().map(assumed).collect(),
+            fixes: view.fixes,
+            init: view.init.map(|offer| InitOffer {
+                resolves_error: offer.resolves_error,
+                has_config: offer.has_config,
+            }),
+            ..StoredRun::default()
+        },
+    };
+    let entrypoints = report.entrypoints.iter().zip(&inputs.repository.worlds);
+    for (index, (entrypoint, rendered)) in entrypoints.enumerate() {
+        let mut stored = recorder.entrypoint(entrypoint);
+        for (_, finding, claim) in recording.deferred.iter().filter(|it| it.0 == index) {
+            stored.findings.push(Finding {
+                claim: Some((*claim).into()),
+                ..recorder.finding(&inputs.resolve(finding, rendered))
+            });
         }
+        recorder.run.entrypoints.push(stored);
+        let reached = reach::reached_by(rendered, &inputs.repository.texts);
+        reach::add(&mut section.reached, reached);
     }
+    recorder.run.notices = recorder.notices(&report.notices);
+    section.run = Some(recorder.run);
+}
 
-    /// Records a redacted entrypoint. Each deferred finding comes with its claim.
-    pub fn entrypoint<'f>(
-        &mut self,
-        rendered: &RenderedEntrypoint,
-        result: &'f EntrypointResult,
-        assumptions: &[link::Assumption],
-        deferred: impl Iterator<Item = (&'f lint::Finding, &'f String)>,
-    ) {
-        self.path(&directory(&rendered.entrypoint));
-        let decided = result.findings.iter().map(|finding| (finding, None));
-        let findings = decided.chain(deferred.map(|(finding, claim)| (finding, Some(claim))));
-        let mut objects = rendered.components.iter().flat_map(|one| one.objects());
-        let versions = rendered.versions;
-        let entrypoint = Entrypoint {
-            path: rendered.entrypoint.to_string(),
-            is_guessed: rendered.guessed,
+struct Recorder<'a> {
+    recording: &'a Recording<'a>,
+    indices: HashMap<Span, usize>,
+    run: StoredRun,
+}
+
+impl Recorder<'_> {
+    fn entrypoint(&mut self, entrypoint: &resolved::Entrypoint) -> Entrypoint {
+        self.path(&entrypoint.name());
+        let versions = entrypoint.versions;
+        let without_schema = entrypoint.without_schema.iter().cloned();
+        Entrypoint {
+            path: entrypoint.path.to_string(),
+            is_guessed: entrypoint.is_guessed,
             kubernetes: Version {
                 minors: versions.possible_kubernetes(),
                 is_guess: versions.kubernetes_is_guess,
@@ -77,21 +90,23 @@ impl<'a> Recorder<'a> {
                 minors: versions.possible_flux(),
                 is_guess: versions.flux_is_guess,
             },
-            components: (rendered.components.iter())
-                .map(|component| self.component(component))
+            components: entrypoint
+                .components
+                .iter()
+                .map(|it| self.component(it))
                 .collect(),
-            first_object: objects.find_map(|object| self.position(object.node.span)),
-            without_schema: (validation::missing_schemas(rendered).into_iter())
-                .map(|one| (one.api_version, one.kind, saturated(one.objects)))
+            first_object: self.position(entrypoint.first_object.as_ref()),
+            without_schema: without_schema
+                .map(|it| (it.api_version, it.kind, saturated(it.objects)))
                 .collect(),
-            assumptions: (rendered.assumptions.iter())
-                .map(|one| self.located(&one.message, Some(one.span)))
+            assumptions: self.notices(&entrypoint.assumptions),
+            assumed_resources: entrypoint.assumed_resources.iter().map(assumed).collect(),
+            findings: entrypoint
+                .findings
+                .iter()
+                .map(|it| self.finding(it))
                 .collect(),
-            assumed_resources: assumptions.iter().map(|one| self.assumed(one)).collect(),
-            findings: findings
-                .map(|(finding, claim)| self.finding(finding, claim, rendered))
-                .collect(),
-            timing: result.timing.as_ref().map(|timing| Timing {
+            timing: entrypoint.timing.as_ref().map(|timing| Timing {
                 is_complete: timing.complete,
                 bound: timing.bound,
                 one_try: timing.one_try,
@@ -100,193 +115,130 @@ impl<'a> Recorder<'a> {
                 assumptions: timing.assumptions,
                 measured: timing.measured,
             }),
-            externals: result.externals,
-            unused_externals: (result.unused_externals.iter())
-                .map(|one| self.located(&one.what, Some(one.span)))
-                .collect(),
-            suppressed: saturated(result.left_out),
-        };
-        self.run.entrypoints.push(entrypoint);
-        reach::add(
-            &mut self.reached,
-            reach::reached_by(rendered, self.source_map),
-        );
+            externals: entrypoint.externals,
+            unused_externals: self.notices(&entrypoint.unused_externals),
+            suppressed: saturated(entrypoint.suppressed),
+            has_unfetched: entrypoint.has_unfetched,
+        }
     }
 
-    /// Records the view and the locations of notices, and adds everything to the `shard` section.
-    pub fn finish<'n>(
-        mut self,
-        notices: impl Iterator<Item = &'n Notice>,
-        view: &View<'_>,
-        section: &mut ShardResult,
-    ) {
-        self.run.requested_advice = view
-            .requested_advice
-            .iter()
-            .map(ToString::to_string)
-            .collect();
-        self.run.new_assumptions = view
-            .new_assumptions
-            .iter()
-            .map(|one| self.assumed(one))
-            .collect();
-        self.run.fixes = view.fixes;
-        self.run.init = view.init.map(|offer| InitOffer {
-            resolves_error: offer.resolves_error,
-            has_config: offer.has_config,
-        });
-        self.run.notices = notices
-            .map(|notice| self.located(&notice.message, notice.span))
-            .collect();
-        section.reached = self.reached;
-        section.run = Some(self.run);
-    }
-
-    fn component(&mut self, component: &model::Component) -> Component {
+    fn component(&mut self, component: &resolved::Component) -> Component {
         Component {
             key: component.key.to_string(),
-            state: match &component.state {
-                model::State::Rendered(_) => State::Rendered,
-                model::State::Partial(_, reason) => State::Partial(reason.to_string()),
-                model::State::Opaque(reason) => State::Opaque(reason.to_string()),
-                model::State::Failed(_) => State::Failed,
-            },
-            objects: saturated(component.objects().len()),
-            is_suspended: component.suspended,
-            at: self.position(component.span()),
+            state: component.state.clone(),
+            objects: saturated(component.objects),
+            is_suspended: component.is_suspended,
+            at: self.position(component.location.as_ref()),
         }
     }
 
-    fn assumed(&self, assumption: &link::Assumption) -> AssumedResource {
-        let evidence = &assumption.evidence;
-        AssumedResource {
-            claim: assumption.claim.to_string(),
-            basis: evidence.basis.name().into(),
-            reason: evidence.reason.to_string(),
-            location: (evidence.location(self.source_map)).map(|(file, line)| (file.into(), line)),
-        }
-    }
-
-    fn finding(
-        &mut self,
-        finding: &lint::Finding,
-        claim: Option<&String>,
-        rendered: &RenderedEntrypoint,
-    ) -> Finding {
+    fn finding(&mut self, finding: &resolved::Finding) -> Finding {
         // SARIF quotes the Flux object of a finding without a location.
-        let mut components = rendered.components.iter();
-        let primary = components.find(|one| Some(&one.key) == finding.components.first());
-        let mut spans = (finding.span.into_iter()).chain(primary.map(|one| one.span()));
-        spans.find_map(|span| self.quote(span, is_at_removed_line(finding)));
-
-        let redact = self.redact;
-        let without_secrets = |text: &str| redact(&hashable(finding, text));
+        if let Some(location) = finding.site() {
+            self.quote(location, finding.is_at_removed_line);
+        }
+        for fix in &finding.fix {
+            self.path(&fix.file);
+        }
+        let redact = self.recording.redact;
+        let details = finding.details.iter().map(|detail| Detail {
+            located: self.located(&detail.message, detail.location.as_ref()),
+            component: detail.component.as_ref().map(ToString::to_string),
+        });
+        let details = details.collect();
+        let members = finding.members.iter().map(|member| Member {
+            first_note: member.first_note,
+            status: member.status.map(status),
+            is_external: member.is_external,
+            doubt_note: member.doubt_note,
+            fixability: member.fixability,
+        });
+        let (object, cause) = (finding.object.as_ref(), finding.cause.as_ref());
         Finding {
             rule: finding.rule.into(),
             severity: finding.severity,
             evidence: finding.evidence,
             source: finding.source,
             components: finding.components.iter().map(ToString::to_string).collect(),
-            object: (finding.object.as_ref()).map(|one| {
-                [
-                    one.group.to_string(),
-                    one.version.to_string(),
-                    one.to_string(),
-                ]
-            }),
-            located: self.located(&finding.message, finding.span),
-            origin: origin(finding).and_then(|span| self.position(span)),
-            details: (finding.details.iter())
-                .map(|detail| Detail {
-                    located: self.located(&detail.message, detail.span),
-                    component: detail.component.as_ref().map(ToString::to_string),
-                })
-                .collect(),
+            object: object.map(|it| [it.group.to_string(), it.version.to_string(), it.to_string()]),
+            located: self.located(&finding.message, finding.location.as_ref()),
+            origin: self.position(finding.origin.as_ref()),
+            details,
             help: finding.help.as_ref().map(ToString::to_string),
-            fix: finding.fix.iter().filter_map(|fix| self.fix(fix)).collect(),
-            key: match finding.key_names() {
-                names if names.is_empty() => vec![without_secrets(&finding.opaque_key())],
-                names => names.into_iter().map(without_secrets).collect(),
-            },
+            fix: finding.fix.clone(),
+            key: finding.key.names.iter().map(|name| redact(name)).collect(),
             is_rebuild_only: finding.rebuild_only,
-            cause: (finding.cause.as_ref())
-                .map(|cause| digest([without_secrets(cause).as_str()].into_iter())),
-            members: (finding.members.iter())
-                .map(|member| Member {
-                    first_note: member.first_note,
-                    status: member.status.map(status),
-                    is_external: member.is_external,
-                    doubt_note: finding
-                        .details
-                        .iter()
-                        .position(|note| Some(&note.message) == member.doubt.as_ref()),
-                    fixability: member.fixability,
-                })
-                .collect(),
+            cause: cause.map(|cause| digest([redact(cause).as_str()].into_iter())),
+            members: members.collect(),
             status: finding.status.map(status),
-            can_fail: (self.can_fail)(finding),
-            claim: claim.cloned(),
+            can_fail: finding.can_fail,
+            claim: None,
         }
     }
 
-    fn fix(&mut self, fix: &lint::Fix) -> Option<Fix> {
-        let location = self.source_map.location(fix.span)?;
-        self.path(&location.file);
-        Some(Fix {
-            file: location.file.into(),
-            start: location.span.start,
-            end: location.span.end,
-            text: fix.text.to_string(),
-        })
+    fn notices(&mut self, notices: &[Notice]) -> Vec<Located> {
+        let located = notices
+            .iter()
+            .map(|it| self.located(&it.message, it.location.as_ref()));
+        located.collect()
     }
 
-    fn located(&mut self, message: &str, span: Option<Span>) -> Located {
+    fn located(&mut self, message: &str, location: Option<&Location>) -> Located {
         Located {
             message: message.into(),
-            at: span.and_then(|span| self.position(span)),
+            at: self.position(location),
         }
     }
 
-    /// Records the position of a span with its excerpt.
-    fn quote(&mut self, span: Span, is_in_base: bool) -> At {
-        let (index, location) = (self.position(span)?, self.source_map.location(span)?);
-        let position = self.run.positions.get_mut(index)?;
+    /// Records a position with its excerpt.
+    fn quote(&mut self, location: &Location, is_in_base: bool) {
+        let Some(index) = self.position(Some(location)) else {
+            return;
+        };
+        let position = &mut self.run.positions[index];
         position.is_in_base |= is_in_base;
         if position.excerpt.is_none() {
-            position.excerpt =
-                (self.excerpts.get(&location)).map(|one| one.for_storage(self.redact));
+            position.excerpt = location
+                .excerpt()
+                .map(|it| it.for_storage(self.recording.redact));
         }
-        Some(index)
     }
 
-    fn position(&mut self, span: Span) -> At {
-        let location = self.source_map.location(span)?;
-        if let Some(index) = self.indices.get(&location.span) {
-            return Some(*index);
+    fn position(&mut self, location: Option<&Location>) -> At {
+        let location = location?;
+        let Content::File(_, span) = location.content else {
+            return None;
+        };
+        let next = self.run.positions.len();
+        let index = *self.indices.entry(span).or_insert(next);
+        if index == next {
+            self.path(&location.file);
+            self.run.positions.push(Position {
+                file: location.file.to_string(),
+                is_in_base: false,
+                line: location.line,
+                column: location.column,
+                end_column: location.end_column(),
+                excerpt: None,
+            });
         }
-        let file = self.source_map.get(location.span.file)?;
-        let index = self.run.positions.len();
-        self.indices.insert(location.span, index);
-        self.path(&location.file);
-        self.run.positions.push(Position {
-            file: location.file.into(),
-            is_in_base: false,
-            line: location.line,
-            column: location.column,
-            end_column: match file.line_column(location.span.end) {
-                (line, column) if line == location.line => column,
-                _ => location.column,
-            },
-            excerpt: None,
-        });
         Some(index)
     }
 
     fn path(&mut self, file: &str) {
-        let path = (self.paths)(file);
+        let path = (self.recording.paths)(file);
         if path != file {
             self.run.paths.insert(file.into(), path);
         }
+    }
+}
+
+fn assumed(assumption: &resolved::Assumption) -> AssumedResource {
+    AssumedResource {
+        claim: assumption.claim.to_string(),
+        basis: assumption.basis.name().into(),
+        reason: assumption.reason.to_string(),
+        location: assumption.location.clone(),
     }
 }
 

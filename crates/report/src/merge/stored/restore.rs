@@ -1,97 +1,52 @@
-//! Rebuilds the input of the renderers from the reports of all shards.
+//! Restores the resolved report from the reports of all shards.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
-use std::iter::{repeat, repeat_n};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
-use impact::Impact;
-use lint::{EntrypointResult, Evidence, FindingKey, Notice, Severity};
-use model::{
-    ComponentKey, ComponentKind, Identity, Object, Rendered, RenderedEntrypoint, Repository, Spec,
-    Versions,
-};
+use model::{ComponentKey, ComponentKind, Identity, Versions};
 use serde::Deserialize;
-use yaml::{Node, Span};
 
-use super::sources::Sources;
 use super::{
-    AssumedResource, At, Component, Entrypoint, Finding, Position, State, Status, StoredRun, Timing,
+    AssumedResource, At, Entrypoint, Finding, Located, Position, Status, StoredRun, Timing,
 };
-use crate::Run;
-use crate::coverage::Coverage;
 use crate::document::directory;
+use crate::fingerprint::Key;
 use crate::merge::{MergeError, MergedReport, ShardRun, entrypoint};
+use crate::order::compare;
+use crate::resolved::{self, Assumption, Content, Location, Notice, Report, WithoutSchema};
 use crate::view::{FixOffer, InitOffer, View};
 
-/// The maximum number of objects in a fleet, which keeps a damaged count from exhausting memory.
-const MAX_OBJECTS: u64 = 1 << 27;
+/// The number above which a line or a count of objects shows that a report is damaged.
+const MAX_NUMBER: u32 = 1 << 27;
 
 const RUN_AGAIN: &str = "run the shards and the merge with the same fluxlint, or use --format json";
 
-/// The merged run. Its repository has placeholders for objects, and blank files.
+/// The merged run.
 pub struct Restored {
-    /// The gaps of all shards.
-    pub coverage: Coverage,
-    /// The impact on each entrypoint; empty without a base.
-    pub impacts: Vec<Impact>,
-    elapsed: Duration,
-    repository: Repository,
-    results: Vec<EntrypointResult>,
-    assumptions: Vec<Vec<link::Assumption>>,
-    notices: Vec<Notice>,
+    /// The results of all shards.
+    pub report: Report,
     paths: BTreeMap<String, String>,
-    can_fail: HashSet<Class>,
     requested_advice: BTreeSet<String>,
-    new_assumptions: Vec<link::Assumption>,
     init: Option<InitOffer>,
     fixes: Option<FixOffer>,
 }
 
-/// The properties, other than the severity, that decide whether a finding fails a run.
-type Class = (&'static str, Evidence, Option<lint::Status>);
-
-fn class(finding: &lint::Finding) -> Class {
-    (finding.rule, finding.evidence, finding.status)
-}
-
 impl Restored {
-    /// Returns the run for the renderers.
-    pub fn run(&self) -> Run<'_> {
-        Run {
-            version: model::internal::PROGRAM_VERSION,
-            elapsed: self.elapsed,
-            repository: &self.repository,
-            judged: self.results.clone(),
-            notices: self.notices.clone(),
-        }
-    }
-
     /// Returns the settings of the human-readable reports.
     pub fn view(&self, verbose: bool) -> View<'_> {
         View {
             verbose,
             requested_advice: self.requested_advice.iter().map(String::as_str).collect(),
-            new_assumptions: &self.new_assumptions,
             omitted: None,
             init: self.init,
             fixes: self.fixes,
         }
     }
 
-    /// Returns the assumed resources of each entrypoint.
-    pub fn assumptions(&self) -> Vec<&[link::Assumption]> {
-        self.assumptions.iter().map(Vec::as_slice).collect()
-    }
-
     /// Converts a file name into a path from the root of the Git repository.
     pub fn git_path(&self, file: &str) -> String {
         self.paths.get(file).map_or(file, String::as_str).into()
-    }
-
-    /// Whether a finding of the run fails it with the given threshold.
-    pub fn is_failure(&self, finding: &lint::Finding, threshold: Severity) -> bool {
-        finding.severity >= threshold && self.can_fail.contains(&class(finding))
     }
 }
 
@@ -120,61 +75,64 @@ pub fn restore(merged: &MergedReport) -> Result<Restored, MergeError> {
 }
 
 fn rebuild(merged: &MergedReport, runs: &[StoredRun]) -> Option<Restored> {
-    let entrypoints = runs.iter().flat_map(|run| &run.entrypoints);
-    let components = entrypoints.flat_map(|stored| &stored.components);
-    if components.map(|one| u64::from(one.objects)).sum::<u64>() > MAX_OBJECTS {
-        return None;
+    let (mut by_path, mut notices) = (HashMap::new(), Vec::new());
+    for (run, shard) in runs.iter().zip(&merged.shards) {
+        let positions = Positions(run.positions.iter().map(location).collect::<Option<_>>()?);
+        notices.extend(positions.notices(&run.notices));
+        for stored in &run.entrypoints {
+            let restored = positions.entrypoint(stored, &shard.confirmed)?;
+            by_path.insert(directory(&stored.path), restored);
+        }
     }
-    let mut sources = Sources::new(runs.iter().flat_map(|run| &run.positions))?;
-    let mut restored = Restored {
+    let results = merged.entrypoints.iter();
+    let impacts = results
+        .clone()
+        .map_while(|result| serde_json::to_value(result.get("impact")?).ok());
+    let report = Report {
+        version: model::internal::PROGRAM_VERSION.into(),
+        elapsed: Duration::from_millis(merged.elapsed_ms),
+        entrypoints: results
+            .map(|result| by_path.remove(&entrypoint(result)))
+            .collect::<Option<_>>()?,
+        notices: merged_notices(merged, &notices),
         coverage: merged.not_checked.clone(),
-        impacts: (merged.entrypoints.iter())
-            .map_while(|result| serde_json::to_value(result.get("impact")?).ok())
+        impacts: impacts
             .map(|impact| impact::internal::parse_impact(&impact))
             .collect::<Option<_>>()?,
-        elapsed: Duration::from_millis(merged.elapsed_ms),
-        repository: Repository {
-            texts: sources.map.clone(),
-            worlds: Vec::new(),
-        },
-        results: Vec::new(),
-        assumptions: Vec::new(),
-        notices: notices(merged, runs, &sources),
+        new_assumptions: assumptions(runs.iter().flat_map(|run| &run.new_assumptions))?,
+    };
+    Some(Restored {
+        report,
         paths: runs.iter().flat_map(|run| run.paths.clone()).collect(),
-        can_fail: HashSet::new(),
         requested_advice: runs
             .iter()
             .flat_map(|run| run.requested_advice.clone())
             .collect(),
-        new_assumptions: assumptions(runs.iter().flat_map(|run| &run.new_assumptions))?,
         init: init_offer(runs),
         fixes: runs.iter().find_map(|run| run.fixes),
-    };
-    let mut by_path = HashMap::new();
-    for (run, shard) in runs.iter().zip(&merged.shards) {
-        let all = run.entrypoints.iter();
-        by_path.extend(all.map(|stored| (directory(&stored.path), (stored, run, shard))));
-    }
-    for result in &merged.entrypoints {
-        let (stored, run, shard) = by_path.remove(&entrypoint(result))?;
-        let mut builder = Builder {
-            sources: &mut sources,
-            positions: &run.positions,
-            can_fail: &mut restored.can_fail,
-        };
-        restored.repository.worlds.push(builder.rendered(stored)?);
-        (restored.results).push(builder.result(stored, &shard.confirmed)?);
-        (restored.assumptions).push(assumptions(stored.assumed_resources.iter())?);
-    }
-    Some(restored)
+    })
 }
 
-fn assumptions<'a>(
-    all: impl Iterator<Item = &'a AssumedResource>,
-) -> Option<Vec<link::Assumption>> {
-    all.map(|one| {
-        let location = (one.location.as_ref()).map(|(file, line)| (file.as_str(), *line));
-        link::internal::stored_assumption(&one.claim, &one.basis, &one.reason, location)
+fn location(position: &Position) -> Option<Location> {
+    (1..=MAX_NUMBER).contains(&position.line).then(|| Location {
+        file: position.file.as_str().into(),
+        line: position.line,
+        column: position.column,
+        content: Content::Stored {
+            end_column: position.end_column,
+            excerpt: position.excerpt.clone().map(Arc::new),
+        },
+    })
+}
+
+fn assumptions<'a>(all: impl Iterator<Item = &'a AssumedResource>) -> Option<Vec<Assumption>> {
+    all.map(|stored| {
+        Some(Assumption {
+            claim: stored.claim.as_str().into(),
+            basis: link::internal::assumption_basis(&stored.basis)?,
+            reason: stored.reason.as_str().into(),
+            location: stored.location.clone(),
+        })
     })
     .collect()
 }
@@ -190,183 +148,161 @@ fn init_offer(runs: &[StoredRun]) -> Option<InitOffer> {
     })
 }
 
-/// Returns the notices of the merged JSON report, which lacks their columns.
-fn notices(merged: &MergedReport, runs: &[StoredRun], sources: &Sources) -> Vec<Notice> {
-    let located = runs.iter().flat_map(|run| {
-        run.notices.iter().filter_map(|notice| {
-            let at = run.positions.get(notice.at?)?;
-            let key = (notice.message.as_str(), at.file.as_str(), at.line.into());
-            Some((key, sources.span(at)?))
-        })
+/// Returns the notices of the merged JSON report, with the columns of the `recorded` ones.
+fn merged_notices(merged: &MergedReport, recorded: &[Notice]) -> Vec<Notice> {
+    let located = recorded.iter().filter_map(|notice| {
+        let at = notice.location.as_ref()?;
+        Some((
+            (notice.message.as_str(), at.file.as_str(), at.line.into()),
+            at,
+        ))
     });
-    let spans: HashMap<(&str, &str, u64), Span> = located.collect();
+    let locations: HashMap<(&str, &str, u64), &Location> = located.collect();
     let notices = merged.notices.iter().map(|notice| {
         let message = notice.text("message").unwrap_or_default();
-        let location = notice.text("file").zip(notice.scalar("line").as_u64());
+        let line = notice.text("file").zip(notice.scalar("line").as_u64());
+        let location = line.and_then(|(file, line)| locations.get(&(message, file, line)).copied());
         Notice {
             message: message.into(),
-            span: location.and_then(|(file, line)| spans.get(&(message, file, line)).copied()),
+            location: location.cloned(),
         }
     });
     notices.collect()
 }
 
-/// Converts the entrypoints of one shard.
-struct Builder<'a> {
-    sources: &'a mut Sources,
-    positions: &'a [Position],
-    can_fail: &'a mut HashSet<Class>,
-}
+/// The locations of one shard.
+struct Positions(Vec<Location>);
 
-impl Builder<'_> {
-    fn span(&self, at: At) -> Option<Span> {
-        self.sources.span(self.positions.get(at?)?)
+impl Positions {
+    fn get(&self, at: At) -> Option<Location> {
+        self.0.get(at?).cloned()
     }
 
-    /// Creates an object that has only a type and a location.
-    fn placeholder(&self, api_version: &str, kind: &str, at: At) -> Option<Arc<Object>> {
-        let node = Node::map([
-            ("apiVersion", Node::string(api_version)),
-            ("kind", Node::string(kind)),
-            ("metadata", Node::map([("name", Node::string("-"))])),
-        ]);
-        Object::new(node.at(self.span(at).unwrap_or_default())).map(Arc::new)
+    fn notices(&self, stored: &[Located]) -> Vec<Notice> {
+        let notices = stored.iter().map(|it| Notice {
+            message: it.message.as_str().into(),
+            location: self.get(it.at),
+        });
+        notices.collect()
     }
 
-    fn rendered(&self, stored: &Entrypoint) -> Option<RenderedEntrypoint> {
-        // The renderers count the objects of each component, and those without a schema by kind.
-        let mut without_schema = Vec::new();
-        for (api_version, kind, number) in &stored.without_schema {
-            let object = self.placeholder(api_version, kind, stored.first_object)?;
-            without_schema.push(repeat_n(object, *number as usize));
+    /// Restores an entrypoint with those deferred findings whose claims are `confirmed`.
+    fn entrypoint(
+        &self,
+        stored: &Entrypoint,
+        confirmed: &BTreeSet<String>,
+    ) -> Option<resolved::Entrypoint> {
+        if stored.components.iter().any(|it| it.objects > MAX_NUMBER) {
+            return None;
         }
-        let other = self.placeholder("v1", "ConfigMap", stored.first_object)?;
-        let mut objects = without_schema.into_iter().flatten().chain(repeat(other));
+        let components = Vec::from_iter(stored.components.iter().map(|it| resolved::Component {
+            key: component_key(&it.key),
+            state: it.state.clone(),
+            objects: it.objects as usize,
+            is_suspended: it.is_suspended,
+            location: self.get(it.at),
+            inputs: Default::default(),
+        }));
+        let mut findings = Vec::new();
+        for finding in &stored.findings {
+            if finding
+                .claim
+                .as_ref()
+                .is_none_or(|claim| confirmed.contains(claim))
+            {
+                findings.push(self.finding(finding, &stored.path, &components)?);
+            }
+        }
+        findings.sort_by(compare);
         let (kubernetes, flux) = (&stored.kubernetes, &stored.flux);
         let mut versions =
             Versions::default().within(kubernetes.minors.clone(), flux.minors.clone());
         versions.kubernetes_is_guess = kubernetes.is_guess;
         versions.flux_is_guess = flux.is_guess;
-        Some(RenderedEntrypoint {
-            entrypoint: stored.path.as_str().into(),
-            components: (stored.components.iter())
-                .map(|component| self.component(component, &mut objects))
-                .collect(),
-            assumptions: (stored.assumptions.iter())
-                .map(|one| model::Assumption {
-                    message: one.message.as_str().into(),
-                    span: self.span(one.at).unwrap_or_default(),
-                })
-                .collect(),
+        let without_schema = stored.without_schema.iter().cloned();
+        let without_schema = without_schema.map(|(api_version, kind, objects)| WithoutSchema {
+            api_version,
+            kind,
+            objects: objects as usize,
+        });
+        Some(resolved::Entrypoint {
+            path: stored.path.as_str().into(),
+            is_guessed: stored.is_guessed,
+            is_standalone: false,
             versions,
-            guessed: stored.is_guessed,
-            ..RenderedEntrypoint::default()
-        })
-    }
-
-    fn component(
-        &self,
-        stored: &Component,
-        objects: impl Iterator<Item = Arc<Object>>,
-    ) -> model::Component {
-        let key = component_key(&stored.key);
-        let objects = objects.take(stored.objects as usize).collect();
-        let rendered = Rendered { objects };
-        model::Component {
-            object: self.placeholder("", key.kind.name(), stored.at),
-            key,
-            home: Default::default(),
-            cluster: Default::default(),
-            parents: Vec::new(),
-            spec: Spec::Kustomization(Box::default()),
-            source: None,
-            suspended: stored.is_suspended,
-            state: match &stored.state {
-                State::Rendered => model::State::Rendered(rendered),
-                State::Partial(reason) => model::State::Partial(rendered, reason.as_str().into()),
-                State::Opaque(reason) => model::State::Opaque(reason.as_str().into()),
-                State::Failed => model::State::Failed(rendered),
-            },
-            problems: Vec::new(),
-            substitutes_from: Vec::new(),
-        }
-    }
-
-    fn result(
-        &mut self,
-        stored: &Entrypoint,
-        confirmed: &BTreeSet<String>,
-    ) -> Option<EntrypointResult> {
-        Some(EntrypointResult {
-            kube_release: Some(format!("1.{}", stored.kubernetes.minors.end()).into()),
-            findings: (stored.findings.iter())
-                .filter(|one| (one.claim.as_ref()).is_none_or(|claim| confirmed.contains(claim)))
-                .map(|finding| self.finding(finding, &stored.path))
-                .collect::<Option<_>>()?,
+            kube_release: Some(format!("1.{}", kubernetes.minors.end()).into()),
+            components,
+            first_object: self.get(stored.first_object),
+            without_schema: without_schema.collect(),
+            assumptions: self.notices(&stored.assumptions),
+            assumed_resources: assumptions(stored.assumed_resources.iter())?,
+            findings,
             timing: stored.timing.as_ref().map(timing),
             externals: stored.externals,
-            unused_externals: (stored.unused_externals.iter())
-                .map(|one| link::UnusedExternal {
-                    what: one.message.as_str().into(),
-                    span: self.span(one.at).unwrap_or_default(),
-                })
-                .collect(),
-            left_out: stored.suppressed as usize,
+            unused_externals: self.notices(&stored.unused_externals),
+            suppressed: stored.suppressed as usize,
+            has_unfetched: stored.has_unfetched,
         })
     }
 
-    fn finding(&mut self, stored: &Finding, entrypoint: &str) -> Option<lint::Finding> {
+    fn finding(
+        &self,
+        stored: &Finding,
+        entrypoint: &str,
+        all: &[resolved::Component],
+    ) -> Option<resolved::Finding> {
         let rule = lint::find(&stored.rule)?;
-        let members = stored.members.iter().map(|one| {
-            let mut member = lint::Member::default();
-            member.first_note = one.first_note.map(|index| index.min(stored.details.len()));
-            member.status = one.status.map(status);
-            member.is_external = one.is_external;
-            let note = one.doubt_note.and_then(|index| stored.details.get(index));
-            member.doubt = note.map(|note| note.located.message.as_str().into());
-            member.fixability = one.fixability;
-            member
+        let components = Vec::from_iter(stored.components.iter().map(|key| component_key(key)));
+        let object = stored.object.as_ref().map(identity);
+        let (location, origin) = (self.get(stored.located.at), self.get(stored.origin));
+        let primary = components
+            .first()
+            .filter(|_| location.is_none() || origin.is_none());
+        let owner = primary.and_then(|key| all.iter().find(|it| it.key == *key)?.location.clone());
+        let details = stored.details.iter().map(|detail| resolved::Detail {
+            message: detail.located.message.as_str().into(),
+            location: self.get(detail.located.at),
+            component: detail.component.as_deref().map(component_key),
         });
-        let mut finding = lint::Finding {
+        let members = stored.members.iter().map(|member| resolved::Member {
+            first_note: member
+                .first_note
+                .map(|index| index.min(stored.details.len())),
+            status: member.status.map(status),
+            is_external: member.is_external,
+            doubt_note: member.doubt_note,
+            fixability: member.fixability,
+        });
+        Some(resolved::Finding {
             rule: rule.id,
             name: rule.name,
             severity: stored.severity,
             evidence: stored.evidence,
             source: stored.source,
             entrypoint: entrypoint.into(),
-            components: (stored.components.iter())
-                .map(|key| component_key(key))
-                .collect(),
-            object: stored.object.as_ref().map(identity),
-            span: self.span(stored.origin),
+            key: Key::new(
+                origin.as_ref().or(owner.as_ref()),
+                components.first(),
+                object.as_ref(),
+                stored.key.clone(),
+            ),
+            components,
+            object,
+            location,
+            origin,
+            owner,
+            // The stored notes already describe a removed line.
+            is_at_removed_line: false,
             message: stored.located.message.as_str().into(),
-            details: (stored.details.iter())
-                .map(|detail| lint::Detail {
-                    message: detail.located.message.as_str().into(),
-                    span: self.span(detail.located.at),
-                    component: detail.component.as_deref().map(component_key),
-                })
-                .collect(),
+            details: details.collect(),
             help: stored.help.as_deref().map(Into::into),
-            fix: (stored.fix.iter())
-                .map(|fix| lint::Fix {
-                    span: self.sources.span_of_fix(fix),
-                    text: fix.text.as_str().into(),
-                })
-                .collect(),
-            external: None,
-            key: FindingKey::new(&stored.key),
+            fix: stored.fix.clone(),
             rebuild_only: stored.is_rebuild_only,
             cause: stored.cause.as_deref().map(Into::into),
             members: members.collect(),
             status: stored.status.map(status),
-        };
-        if let Some(span) = self.span(stored.located.at) {
-            // The stored notes already describe a move.
-            lint::internal::place(&mut finding, span, false, false);
-        }
-        (self.can_fail).extend(stored.can_fail.then(|| class(&finding)));
-        Some(finding)
+            can_fail: stored.can_fail,
+        })
     }
 }
 
