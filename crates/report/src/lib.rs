@@ -73,7 +73,7 @@ pub mod internal {
     /// The review of a change.
     pub mod review {
         pub use crate::review::{
-            Base, Condition, Gap, Part, Reader, Review, Shard, Weight, is_review, merge,
+            Base, Condition, Gap, Gate, Part, Reader, Review, Shard, Weight, is_review, merge,
             reaches_no_cluster,
         };
     }

@@ -66,6 +66,19 @@ pub struct ReviewArgs {
     #[arg(long, conflicts_with = "rev")]
     pub watch: bool,
 
+    /// Apply the fixes of the new errors and warnings, as `check --fix` does, then review the result.
+    #[arg(long, conflicts_with_all = ["rev", "watch", "shard"])]
+    pub fix: bool,
+
+    /// With --fix, also apply guesses, such as a corrected name. Review them.
+    #[arg(long, requires = "fix")]
+    pub unsafe_fixes: bool,
+
+    /// With --fix, print a patch instead of writing files and reports. Exits with 1 if there is a
+    /// patch, or if the review fails.
+    #[arg(long, requires = "fix", conflicts_with_all = ["format", "output", "reports"])]
+    pub dry_run: bool,
+
     /// The output format.
     #[arg(long, value_enum, default_value_t)]
     pub format: ReviewFormat,
@@ -103,4 +116,6 @@ pub enum ReviewFormat {
     Sarif,
     /// A self-contained HTML page.
     Html,
+    /// JUnit XML, with a test case for each affected component.
+    Junit,
 }

@@ -1,16 +1,15 @@
 //! `fluxlint check`: renders, analyses and reports.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::Instant;
 
-use engine::internal::{Analyses, Budget, FixOptions, Fixed, Focus};
-use engine::{Analysis, AnalysisOptions, Comparison, Error, Host, Project, RenderOptions};
+use engine::internal::Focus;
+use engine::{Analysis, AnalysisOptions, Comparison, Error, Project, RenderOptions};
 use init::internal::Benefit;
 use lint::{Notice, Selection, Severity};
 use report::internal::{self as formats, FixOffer, InitOffer, Inputs, Report, View};
 use report::{MapPath, ShardResult};
 use upstream::{Engine, Role};
-use yaml::Text;
 
 use crate::cli::{CheckArgs, EngineChoice, ReportArgs, ReportFormat};
 use crate::commands::content::Content;
@@ -25,11 +24,25 @@ pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
     if args.shard.is_some() {
         shard::remove_old_reports(&args.report);
     }
-    let mut check = Check::new(args, quiet)?;
-    match args.fix {
-        true => fix::skipping_changed(|busy| check.fix(busy)).and_then(|it| check.report_fixed(it)),
-        false => watch::run(check),
+    let check = Check::new(args, quiet)?;
+    if !args.fix {
+        return watch::run(check);
     }
+    let request = fix::Request {
+        repo: &args.repo,
+        baseline: &args.baseline,
+        rules: &check.rules.clone(),
+        has_entrypoints: !args.entrypoints.is_empty(),
+        selects: &|_, _| true,
+        view: &|config| selection_view(&args.report, args.verbose, config),
+        allows_unsafe: args.unsafe_fixes,
+        dry_run: args
+            .dry_run
+            .then_some(fix::DryRun::FailsFrom(args.report.fail_on.severity())),
+        verbose: args.verbose,
+        quiet,
+    };
+    fix::run(check, &request)
 }
 
 /// The settings of a check, which `--watch` runs many times.
@@ -38,8 +51,6 @@ struct Check<'a> {
     render_options: RenderOptions<'static>,
     rules: Selection,
     quiet: bool,
-    /// The number of findings with a fix that the baseline keeps from `--fix`.
-    baselined_fixes: OnceLock<usize>,
 }
 
 /// The result of a check.
@@ -65,109 +76,7 @@ impl<'a> Check<'a> {
             render_options,
             rules,
             quiet,
-            baselined_fixes: OnceLock::new(),
         })
-    }
-}
-
-impl Check<'_> {
-    /// Applies the fixes in memory. Returns them with the original project and what remains.
-    fn fix(&mut self, busy: &[Text]) -> Result<(Project, Fixed, Analysis), Error> {
-        // The proof compares the rendered objects.
-        self.render_options.allow_secret_digests = false;
-        let options = project::open_options(&self.args.repo);
-        let mut host = Host::new(options, self.render_options.clone());
-        self.render_options = host.options().clone();
-        let original = self.revisions(host.project()?)?;
-        let view = selection_view(&self.args.report, self.args.verbose, original.head.config());
-        let options = FixOptions {
-            allows_unsafe: self.args.unsafe_fixes,
-            deserves_guess: &|finding| view.allows_guess(finding),
-            budget: Budget::default(),
-            writes_files: !self.args.dry_run,
-            busy,
-            analyse: &|project| {
-                let head = original.head.with_tree(project.tree().clone());
-                self.analyse_for_fixes(&head, original.base.as_ref())
-            },
-        };
-        let (mut fixed, remaining) = engine::internal::fix(&mut host, &options)?;
-        engine::internal::restore_line_endings(&original.head, &mut fixed.files);
-        if let Some(network) = &mut self.render_options.network {
-            network.refresh = false;
-        }
-        Ok((original.head, fixed, remaining))
-    }
-
-    /// Analyses all clusters with all rules, and selects the findings that `check` would report.
-    fn analyse_for_fixes(&self, head: &Project, base: Option<&Project>) -> Result<Analyses, Error> {
-        let analyse = |head: &Project, options: RenderOptions<'_>| {
-            let all = AnalysisOptions::default();
-            Ok::<_, Error>(match base {
-                Some(base) => project::compare_with(head, base, options, true)?.analyse(&all),
-                None => project::render(head, options, true)?.analyse(&all),
-            })
-        };
-        let mut options = self.render_options.clone();
-        let focus = Focus::select(head, &mut options)?;
-        let mut selected = analyse(head, options.clone())?;
-        let mut complete = vec![selected.clone()];
-        let unfiltered = engine::internal::unfiltered(head);
-        if let Some(unfiltered) = &unfiltered {
-            complete.push(analyse(unfiltered, options)?);
-        }
-        if !self.args.entrypoints.is_empty() {
-            let mut options = self.render_options.clone();
-            options.entrypoints.clear();
-            // This fails if no entrypoint can be discovered. A fix must not change whether it does.
-            complete.extend(analyse(unfiltered.as_ref().unwrap_or(head), options).ok());
-        }
-        for file in engine::internal::other_cluster_files(head, selected.snapshot()) {
-            let mut options = self.render_options.clone();
-            options.entrypoints = vec![file];
-            complete.extend(analyse(unfiltered.as_ref().unwrap_or(head), options).ok());
-        }
-        let select = |analysis: &mut Analysis| {
-            engine::internal::select_findings(analysis, &self.rules);
-            focus.narrow(analysis);
-        };
-        let mut all = selected.clone();
-        baseline::apply(&self.args.baseline, head, &mut selected, &self.rules)?;
-        select(&mut selected);
-        // Only the first analysis is of the files as they are.
-        self.baselined_fixes.get_or_init(|| {
-            select(&mut all);
-            fix::count_fixable(&all).saturating_sub(fix::count_fixable(&selected))
-        });
-        Ok(Analyses { selected, complete })
-    }
-
-    /// Writes the fixes and checks the result, or prints the patch.
-    fn report_fixed(
-        self,
-        (project, fixed, remaining): (Project, Fixed, Analysis),
-    ) -> Result<Outcome, Error> {
-        let summary = fix::Summary {
-            is_dry_run: self.args.dry_run,
-            verbose: self.args.verbose,
-            quiet: self.quiet,
-            baselined: self.baselined_fixes.get().copied().unwrap_or_default(),
-        };
-        let outcome = if self.args.dry_run {
-            let passes =
-                fixed.files.is_empty() && !remaining.fails(self.args.report.fail_on.severity());
-            let outcome = if passes {
-                Outcome::Clean
-            } else {
-                Outcome::Findings
-            };
-            fix::print_patch(&project, &fixed.files).map(|()| outcome)
-        } else {
-            fix::write(&project, &fixed.files)?;
-            watch::run(self)
-        };
-        summary.print(&fixed);
-        outcome
     }
 }
 

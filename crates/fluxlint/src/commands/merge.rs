@@ -55,20 +55,16 @@ fn merge_reviews(
             ReportFormat::Github => ReviewFormat::Github,
             ReportFormat::Markdown => ReviewFormat::Markdown,
             ReportFormat::Html => ReviewFormat::Html,
-            ReportFormat::Junit => {
-                return Err(
-                    Error::new("a review has no JUnit format").help("choose another format")
-                );
-            }
+            ReportFormat::Junit => ReviewFormat::Junit,
         };
-        Ok((format, file))
+        (format, file)
     });
-    let outputs = outputs.collect::<Result<Vec<_>, _>>()?;
-    let fails = merged.fails(
-        args.fail_on.severity(),
-        allows_unproven || args.allow_unproven,
-    );
-    crate::commands::review::publish(&merged, &outputs, [args.verbose, quiet], fails)
+    let gate = review::Gate {
+        threshold: args.fail_on.severity(),
+        allows_unproven: allows_unproven || args.allow_unproven,
+    };
+    let outputs = Vec::from_iter(outputs);
+    crate::commands::review::publish(&merged, &outputs, [args.verbose, quiet], gate)
 }
 
 /// Writes all requested reports, or none if one of them cannot be rendered.

@@ -8,9 +8,6 @@ use super::part::{Condition, Part, Weight};
 use super::wording::list;
 use crate::format::count;
 
-/// The label of the gaps that fail a review.
-pub(super) const NOT_PROVEN: &str = "not proven";
-
 /// The remedy for a review that is not proven.
 const UNPROVEN_HELP: &str = "check this in another way, then pass `--allow-unproven`";
 
@@ -109,6 +106,7 @@ fn may_read(files: &[String]) -> String {
 pub(super) struct GapList {
     /// `not proven` or `not verified`.
     pub label: &'static str,
+    pub weight: Weight,
     /// One line for each cause.
     pub lines: Vec<String>,
     pub help: Vec<String>,
@@ -125,11 +123,21 @@ impl Review {
     /// Returns the gaps that affect the answer, without empty lists.
     pub(super) fn gaps(&self) -> Vec<GapList> {
         let weights = [
-            (NOT_PROVEN, &self.not_proven, Some(UNPROVEN_HELP)),
-            ("not verified", &self.not_verified, None),
+            (
+                "not proven",
+                Weight::NotProven,
+                &self.not_proven,
+                Some(UNPROVEN_HELP),
+            ),
+            (
+                "not verified",
+                Weight::NotVerified,
+                &self.not_verified,
+                None,
+            ),
         ];
         let mut lists = Vec::new();
-        for (label, gaps, last_help) in weights.into_iter().filter(|it| !it.1.is_empty()) {
+        for (label, weight, gaps, last_help) in weights.into_iter().filter(|it| !it.2.is_empty()) {
             let mut help = Vec::new();
             unite(
                 &mut help,
@@ -137,7 +145,12 @@ impl Review {
             );
             help.extend(last_help.map(String::from));
             let lines = self.gap_lines(gaps);
-            lists.push(GapList { label, lines, help });
+            lists.push(GapList {
+                label,
+                weight,
+                lines,
+                help,
+            });
         }
         lists
     }

@@ -3,7 +3,7 @@
 use lint::Severity;
 use serde_json::json;
 
-use super::account::NOT_PROVEN;
+use super::Weight;
 use super::document::{Item, Line, Review};
 use crate::escape::github_log;
 use crate::fingerprint::digest;
@@ -28,7 +28,7 @@ impl Review {
             };
             annotation.write(&mut out);
         }
-        for (label, gap) in self.labelled_gaps() {
+        for (label, _, gap) in self.labelled_gaps() {
             let annotation = Annotation {
                 severity: Severity::Warning,
                 position: None,
@@ -59,22 +59,25 @@ impl Review {
                 line,
             }
         });
-        let gaps = self.labelled_gaps().enumerate().map(|(at, (label, gap))| {
-            let (check_name, (path, line)) = (label.replace(' ', "-"), self.position(None));
-            Issue {
-                description: format!("{label}: {}", clean(&gap)),
-                // Names can contain secrets, so they are not hashed.
-                fingerprint: digest([check_name.as_str(), &at.to_string()].into_iter()),
-                severity: if label == NOT_PROVEN {
-                    "major"
-                } else {
-                    "minor"
-                },
-                check_name,
-                path: path.into(),
-                line,
-            }
-        });
+        let gaps = self
+            .labelled_gaps()
+            .enumerate()
+            .map(|(at, (label, weight, gap))| {
+                let (check_name, (path, line)) = (label.replace(' ', "-"), self.position(None));
+                Issue {
+                    description: format!("{label}: {}", clean(&gap)),
+                    // Names can contain secrets, so they are not hashed.
+                    fingerprint: digest([check_name.as_str(), &at.to_string()].into_iter()),
+                    severity: if weight == Weight::NotProven {
+                        "major"
+                    } else {
+                        "minor"
+                    },
+                    check_name,
+                    path: path.into(),
+                    line,
+                }
+            });
         gitlab::write(findings.chain(gaps))
     }
 
@@ -93,7 +96,7 @@ impl Review {
                 components: &item.components,
                 is_existing: Some(false),
                 help: item.help.as_deref(),
-                fix: &[],
+                fix: &item.fix,
             };
             outcome.into_json(&str::to_owned)
         });
@@ -101,7 +104,7 @@ impl Review {
         let mut log = sarif::log(&self.version, &rules, results.collect());
         let gaps = self
             .labelled_gaps()
-            .map(|(label, gap)| format!("{label}: {gap}"));
+            .map(|(label, _, gap)| format!("{label}: {gap}"));
         let notifications = gaps.chain(self.notices.clone()).chain(self.omissions());
         let run = &mut log["runs"][0];
         run["invocations"][0]["toolExecutionNotifications"] = notifications
@@ -111,9 +114,13 @@ impl Review {
         pretty_json(&log)
     }
 
-    fn labelled_gaps(&self) -> impl Iterator<Item = (&'static str, String)> {
+    fn labelled_gaps(&self) -> impl Iterator<Item = (&'static str, Weight, String)> {
         let lists = self.gaps().into_iter();
-        lists.flat_map(|list| list.lines.into_iter().map(move |line| (list.label, line)))
+        lists.flat_map(|list| {
+            list.lines
+                .into_iter()
+                .map(move |line| (list.label, list.weight, line))
+        })
     }
 
     /// Returns a file and a line for formats that require them, or else the first entrypoint.
@@ -123,7 +130,7 @@ impl Review {
     }
 
     /// Returns the lines of an annotation.
-    fn description(&self, item: &Item) -> Vec<String> {
+    pub(super) fn description(&self, item: &Item) -> Vec<String> {
         let removed = (item.location.iter().filter(|at| at.removed))
             .filter_map(|at| Some(format!("removed here: {}", at.source.as_ref()?.trim())));
         let footers = item.footers(true).into_iter();

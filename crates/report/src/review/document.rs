@@ -6,7 +6,8 @@ use lint::Severity;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::Part;
+use super::{Part, Weight};
+use crate::resolved::Fix;
 
 /// The result of one run of `review`.
 #[derive(Serialize, JsonSchema)]
@@ -108,6 +109,9 @@ pub(super) struct Item {
     /// The remedy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub help: Option<String>,
+    /// The edits that apply the remedy, with paths from the root of the Git repository.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fix: Vec<Fix>,
     /// An identifier that does not depend on line numbers or wording.
     pub fingerprint: String,
 }
@@ -260,10 +264,31 @@ impl Review {
     }
 
     /// Whether the review exits with 1.
-    pub fn fails(&self, threshold: Severity, allows_unproven: bool) -> bool {
-        (self.findings.iter()).any(|item| item.severity() >= threshold)
-            || !allows_unproven && !self.not_proven.is_empty()
-            || !allows_unproven && !self.not_verified.is_empty() && threshold <= Severity::Warning
+    pub fn fails(&self, gate: Gate) -> bool {
+        self.findings
+            .iter()
+            .any(|item| item.severity() >= gate.threshold)
+            || !self.not_proven.is_empty() && gate.rejects_gap(Weight::NotProven)
+            || !self.not_verified.is_empty() && gate.rejects_gap(Weight::NotVerified)
+    }
+}
+
+/// The settings that decide whether a review fails.
+#[derive(Clone, Copy)]
+pub struct Gate {
+    /// The lowest severity of a finding that fails it.
+    pub threshold: Severity,
+    /// Whether it passes with gaps.
+    pub allows_unproven: bool,
+}
+
+impl Gate {
+    pub(super) fn rejects_gap(self, weight: Weight) -> bool {
+        match weight {
+            Weight::NotProven => !self.allows_unproven,
+            Weight::NotVerified => !self.allows_unproven && self.threshold <= Severity::Warning,
+            Weight::Notice => false,
+        }
     }
 }
 

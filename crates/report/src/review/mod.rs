@@ -8,6 +8,7 @@ mod ci;
 mod combine;
 mod document;
 mod html;
+mod junit;
 mod markdown;
 mod merge;
 mod part;
@@ -15,7 +16,7 @@ mod rows;
 mod text;
 mod wording;
 
-pub use document::{Base, Review, Shard};
+pub use document::{Base, Gate, Review, Shard};
 pub use markdown::reaches_no_cluster;
 pub use merge::{is_review, merge};
 pub use part::{Condition, Gap, Part, Reader, Weight};

@@ -174,6 +174,10 @@ impl<'a> Reader<'a> {
         let removed = finding.is_at_removed_line;
         let notes = finding.details.iter();
         let notes = notes.take(finding.details.len() - usize::from(removed));
+        let fixes = finding.fix.iter().map(|fix| resolved::Fix {
+            file: (self.paths)(&fix.file),
+            ..fix.clone()
+        });
         part.findings.push(Item {
             rule: finding.rule.into(),
             name: finding.name.into(),
@@ -191,6 +195,7 @@ impl<'a> Reader<'a> {
             entrypoints: vec![part.entrypoint.clone()],
             notes: notes.map(format_note).collect(),
             help: finding.help.as_ref().map(ToString::to_string),
+            fix: fixes.collect(),
             fingerprint: fingerprint(&finding, 0),
         });
     }

@@ -16,11 +16,12 @@ use engine::{Analysis, AnalysisOptions, Comparison, Error, Project, RenderOption
 use lint::{Finding, Selection};
 use model::RenderedEntrypoint;
 use report::TextOptions;
-use report::internal::review::{Base, Condition, Gap, Part, Reader, Review, Shard, Weight};
+use report::internal::View;
+use report::internal::review::{Base, Condition, Gap, Gate, Part, Reader, Review, Shard, Weight};
 
 use crate::cli::{BaselineArgs, ReviewArgs, ReviewFormat};
 use crate::commands::watch::{self, Flags, Task};
-use crate::commands::{baseline, shard};
+use crate::commands::{baseline, fix, shard};
 use crate::job_log::Syntax;
 use crate::project::Revisions;
 use crate::{Outcome, output, project};
@@ -39,11 +40,27 @@ pub fn run(args: &ReviewArgs, quiet: bool) -> Result<Outcome, Error> {
     render_options.shard = args.shard;
     render_options.is_review = true;
     render_options.allow_secret_digests = true;
-    watch::run(Reviewer {
+    let reviewer = Reviewer {
         args,
         render_options,
         quiet,
-    })
+    };
+    if !args.fix {
+        return watch::run(reviewer);
+    }
+    let request = fix::Request {
+        repo: &args.repo,
+        baseline: &reviewer.baseline(),
+        rules: &Selection::default(),
+        has_entrypoints: !args.entrypoints.is_empty(),
+        selects: &outcome::counts,
+        view: &|_| View::default(),
+        allows_unsafe: args.unsafe_fixes,
+        dry_run: args.dry_run.then_some(fix::DryRun::RunsTask),
+        verbose: args.verbose,
+        quiet,
+    };
+    fix::run(reviewer, &request)
 }
 
 /// Switches on the rule about lost data, which `check` leaves off.
@@ -119,19 +136,20 @@ impl Task for Reviewer<'_> {
             analysis,
             &Selection::default(),
         )?;
+        engine::internal::align_fixes(&revisions.head, analysis);
         let review = self.review(revisions, comparison, analysis)?;
         let reports = args
             .reports
             .iter()
             .map(|(format, file)| (*format, Some(&**file)));
         let outputs = reports.chain([(args.format, args.output.as_deref())]);
-        let fails = review.fails(args.fail_on.severity(), args.allow_unproven);
-        publish(
-            &review,
-            &Vec::from_iter(outputs),
-            [args.verbose, self.quiet],
-            fails,
-        )
+        // Standard output is for the patch.
+        let outputs = Vec::from_iter(outputs.filter(|_| !args.dry_run));
+        let gate = Gate {
+            threshold: args.fail_on.severity(),
+            allows_unproven: args.allow_unproven,
+        };
+        publish(&review, &outputs, [args.verbose, self.quiet], gate)
     }
 }
 
@@ -350,12 +368,12 @@ fn record(account: &Account, paths: &dyn Fn(&str) -> String, parts: &mut [Part])
     }
 }
 
-/// Writes a review in each format. One that `fails` says why, unless standard output already does.
+/// Writes a review in each format. One that fails says why, unless standard output already does.
 pub fn publish(
     review: &Review,
     outputs: &[(ReviewFormat, Option<&Path>)],
     [verbose, quiet]: [bool; 2],
-    fails: bool,
+    gate: Gate,
 ) -> Result<Outcome, Error> {
     let options = TextOptions {
         verbose,
@@ -363,9 +381,9 @@ pub fn publish(
         ..TextOptions::default()
     };
     for (format, file) in outputs {
-        write(review, *format, *file, options)?;
+        write(review, *format, *file, options, gate)?;
     }
-    if !fails {
+    if !review.fails(gate) {
         return Ok(Outcome::Clean);
     }
     if outputs.iter().all(|(_, file)| file.is_some()) {
@@ -386,6 +404,7 @@ fn write(
     format: ReviewFormat,
     file: Option<&Path>,
     options: TextOptions,
+    gate: Gate,
 ) -> Result<(), Error> {
     match format {
         ReviewFormat::Text => {
@@ -397,6 +416,7 @@ fn write(
         ReviewFormat::Json => output::write(&review.json(), file),
         ReviewFormat::Gitlab => output::write(&review.gitlab(), file),
         ReviewFormat::Sarif => output::write(&review.sarif(), file),
+        ReviewFormat::Junit => output::write(&review.junit(gate), file),
         ReviewFormat::Html => output::write(&review.html(), file),
     }
 }

@@ -31,6 +31,7 @@ impl<'a> Findings<'a> {
             output::protect(comparison.base());
             output::protect(comparison.head());
             baseline::apply(baseline, head, analysis, &Selection::default())?;
+            engine::internal::align_fixes(head, analysis);
         }
         Ok(Findings {
             comparison,

@@ -1,0 +1,66 @@
+//! Renders a review as JUnit XML, with one test case per affected component.
+
+use std::collections::BTreeMap;
+
+use super::document::{Gate, Item, Review};
+use crate::junit::{self, Case, Failure, Suite};
+use crate::text::severity_name;
+
+impl Review {
+    /// Renders JUnit XML with a trailing newline. It has a failure exactly if the review fails, and
+    /// a gap that does not fail it is a skipped test.
+    pub fn junit(&self, gate: Gate) -> String {
+        let mut by_name = BTreeMap::new();
+        for change in &self.changes {
+            let line = format!("{}: {}\n", change.action.name(), change.summary);
+            case(&mut by_name, &change.name).output += &line;
+        }
+        for item in &self.findings {
+            let name = item.components.first().map_or("repository", String::as_str);
+            case(&mut by_name, name).add(self.problem(item), item.severity() >= gate.threshold);
+        }
+        let mut cases = Vec::from_iter(by_name.into_values());
+        for gaps in self.gaps() {
+            let mut case = Case {
+                skip_reason: Some(gaps.lines.join("; ")),
+                ..Case::new(gaps.label)
+            };
+            for line in gaps.lines {
+                let problem = Failure {
+                    kind: gaps.label.replace(' ', "-"),
+                    text: format!("{}: {line}\n", gaps.label),
+                    message: line,
+                };
+                case.add(problem, gate.rejects_gap(gaps.weight));
+            }
+            case.output
+                .extend(gaps.help.iter().map(|help| format!("help: {help}\n")));
+            cases.push(case);
+        }
+        // Some viewers reject a report without test cases.
+        let summary = [self.headline()].into_iter().chain(self.remarks());
+        cases.push(Case {
+            output: summary.map(|line| line + "\n").collect(),
+            ..Case::new("summary")
+        });
+        let name = "review".into();
+        junit::write(&[Suite { name, cases }], None)
+    }
+
+    fn problem(&self, item: &Item) -> Failure {
+        let mut lines = self.description(item);
+        if let Some(at) = &item.location {
+            lines.insert(1, format!("--> {}:{}", at.file, at.line));
+        }
+        let (severity, text) = (severity_name(item.severity()), lines.join("\n  "));
+        Failure {
+            kind: item.rule.clone(),
+            message: self.message(item),
+            text: format!("{severity}[{}] {}: {text}\n", item.rule, item.name),
+        }
+    }
+}
+
+fn case<'a, 'n>(cases: &'a mut BTreeMap<&'n str, Case>, name: &'n str) -> &'a mut Case {
+    cases.entry(name).or_insert_with(|| Case::new(name))
+}
