@@ -93,7 +93,7 @@ fn near_miss<'a>(
         kind != ANY
             && (other.ends_with(&format!(".{group}")) || group.ends_with(&format!(".{other}")))
     };
-    let is_near = |a: &str, b: &str| strsim::damerau_levenshtein(a, b) == 1;
+    let is_near = |a: &str, b: &str| spelling::internal::edits(a, b) == 1;
     rendered.iter().copied().find(|(other_group, other_kind)| {
         is_group(other_group) && is_near(kind, other_kind)
             || is_kind(other_kind) && (is_near(group, other_group) || is_nested(other_group))

@@ -127,12 +127,5 @@ pub(crate) fn suggestion(input: &str, known: &[&str], what: &str) -> String {
 /// Returns the known name most similar to `input`, if any is close enough to be a typo. Ignores
 /// case, `-` and `_`.
 pub fn nearest<'a>(input: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let normalize = |text: &str| text.to_lowercase().replace(['-', '_'], "");
-    let input = normalize(input);
-    known
-        .into_iter()
-        .map(|name| (strsim::jaro_winkler(&input, &normalize(name)), name))
-        .filter(|(similarity, _)| *similarity >= 0.8)
-        .max_by(|a, b| a.0.total_cmp(&b.0))
-        .map(|(_, name)| name)
+    spelling::internal::nearest_setting(input, known)
 }

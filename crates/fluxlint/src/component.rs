@@ -1,26 +1,22 @@
 //! Finds the component that the user names on the command line.
 
 use engine::Error;
-use model::{ComponentKind, RenderedEntrypoint};
+use model::RenderedEntrypoint;
+use model::internal::{Named, find_named};
 
 /// The maximum number of names that an error suggests.
 const MAX_SUGGESTIONS: usize = 5;
 
-/// Finds a component by its key, or else by its unique name. As in `graph --focus`, a
-/// Kustomization takes precedence over a HelmRelease, since the two often share a name.
+/// Finds a component by its key, or else by its unique name.
 pub fn find(rendered: &RenderedEntrypoint, name: &str) -> Option<usize> {
-    let keys = (rendered.components.iter().map(|it| &it.key)).enumerate();
-    if let Some((at, _)) = keys.clone().find(|(_, key)| key.to_string() == name) {
-        return Some(at);
-    }
-    let named = keys.filter(|(_, key)| key.name == name);
-    let has_kind = |kind: &&ComponentKind| named.clone().any(|(_, key)| key.kind == **kind);
-    let kind = ComponentKind::ALL.iter().find(has_kind)?;
-    let mut found = named.filter(|(_, key)| key.kind == *kind);
-    found
-        .next()
-        .filter(|_| found.next().is_none())
-        .map(|it| it.0)
+    let keys = rendered.components.iter().map(|it| &it.key);
+    let ids = Vec::from_iter(keys.clone().map(ToString::to_string));
+    let all = keys.zip(&ids).map(|(key, id)| Named {
+        id,
+        kind: Some(key.kind),
+        name: &key.name,
+    });
+    find_named(all, name).first().copied()
 }
 
 /// Returns the error for a name that [`find`] does not resolve.

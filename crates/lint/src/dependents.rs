@@ -3,7 +3,7 @@
 use ecow::EcoString;
 use link::Linked;
 use model::{Component, ComponentKey, ComponentKind};
-use rustc_hash::FxHashSet;
+use schedule::internal::reachable;
 use schedule::{Closure, Selection};
 
 use crate::phrases;
@@ -74,13 +74,8 @@ impl Dependents {
     }
 
     fn list(&self, failed: usize) -> Vec<usize> {
-        let (mut pending, mut seen, mut found) = (vec![failed], FxHashSet::default(), Vec::new());
-        while let Some(at) = pending.pop() {
-            if seen.insert(at) {
-                pending.extend(&self.waiting[at]);
-                found.extend((at != failed).then_some(at));
-            }
-        }
+        let mut found = reachable([failed], |at| self.waiting[at].iter().copied());
+        found.retain(|at| *at != failed);
         found
     }
 }

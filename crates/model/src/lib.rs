@@ -22,6 +22,7 @@ mod json_patch;
 mod key;
 mod kind;
 mod lease;
+mod lookup;
 mod message;
 mod object;
 mod placeholder;
@@ -81,6 +82,7 @@ pub mod internal {
     };
     pub use crate::ignored::{FluxChange, MarkerFault};
     pub use crate::lease::Lease;
+    pub use crate::lookup::{Named, find_named};
     pub use crate::object::without_hash;
     pub use crate::placeholder::{has_placeholder, is_template_url, may_be_template};
     pub use crate::summary::{ByAddress, Summaries, Summary};

@@ -6,6 +6,7 @@
 use std::collections::{HashMap, HashSet};
 
 use package::{Compiled, Edge, EdgeKind, Object, Role, Target};
+use schedule::internal::{Ties, topological_order};
 
 /// Built-in kinds without a rollout. Flux applies those that pods need before the workloads.
 const PASSIVE_KINDS: &str = "Namespace CustomResourceDefinition ServiceAccount Role RoleBinding ClusterRole \
@@ -118,7 +119,7 @@ fn levels(vertices: &[Vertex<'_>], is_skipped: impl Fn(usize) -> bool) -> Vec<us
     // The first level at which an object and all its dependencies are ready.
     let mut ready = vec![0; vertices.len()];
     let mut rules = HashMap::new();
-    let order = topological_order(vertices.len(), arcs.iter().copied());
+    let order = topological_order(vertices.len(), arcs.iter().copied(), Ties::Earliest);
     for index in order.into_iter().filter(|index| !is_skipped(*index)) {
         let vertex = &vertices[index];
         for &(kind, target) in &vertex.edges {
@@ -177,32 +178,11 @@ fn in_group_cycle(groups: &[Group], arcs: &[(usize, usize)]) -> Vec<bool> {
         .filter(|(from, to)| from != to);
     let backward = forward.clone().map(|(from, to)| (to, from));
     let mut cyclic = vec![true; groups.len()];
-    for index in topological_order(groups.len(), forward)
+    for index in topological_order(groups.len(), forward, Ties::Earliest)
         .into_iter()
-        .chain(topological_order(groups.len(), backward))
+        .chain(topological_order(groups.len(), backward, Ties::Earliest))
     {
         cyclic[index] = false;
     }
     leaders.iter().map(|leader| cyclic[*leader]).collect()
-}
-
-/// Orders `0..count` along the arcs. Omits the nodes that a cycle leads to.
-fn topological_order(count: usize, arcs: impl Iterator<Item = (usize, usize)>) -> Vec<usize> {
-    let (mut successors, mut waiting) = (vec![Vec::new(); count], vec![0_usize; count]);
-    for (from, to) in arcs {
-        successors[from].push(to);
-        waiting[to] += 1;
-    }
-    let mut order: Vec<_> = (0..count).filter(|node| waiting[*node] == 0).collect();
-    let mut position = 0;
-    while let Some(&node) = order.get(position) {
-        position += 1;
-        for &successor in &successors[node] {
-            waiting[successor] -= 1;
-            if waiting[successor] == 0 {
-                order.push(successor);
-            }
-        }
-    }
-    order
 }

@@ -33,6 +33,7 @@ mod repair;
 mod savings;
 mod scc;
 mod timing;
+mod traverse;
 
 pub use closure::{Closure, Selection};
 pub use deadlock::Deadlock;
@@ -50,4 +51,5 @@ pub use timing::{End, Step, Time, Times};
 #[doc(hidden)]
 pub mod internal {
     pub use crate::repair::{Choice, Cycles, inner_needs};
+    pub use crate::traverse::{Ties, reachable, topological_order};
 }

@@ -3,10 +3,10 @@
 pub use crate::browse::{Definitions, served_kinds};
 pub use crate::names::correction::{Correction, Site, Witnesses, is_only_match};
 pub use crate::names::dictionary::{Dictionary, is_slip};
-pub use crate::names::suggest::{Names, is_typo, nearest};
 pub use crate::names::survey::{Reference, Survey, UndeclaredField, has_outline, survey};
 use crate::violation::Constraint;
 use crate::{Options, Violation};
+pub use spelling::internal::{Names, is_typo, nearest};
 
 /// The oldest and the newest minor release that a cluster may run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

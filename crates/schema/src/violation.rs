@@ -263,22 +263,5 @@ pub(crate) fn misspelt<'a>(
 
 /// Returns the candidate that `name` most likely misspells, if one is close.
 pub fn nearest<'a>(name: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    if name.len() > 100 {
-        return None;
-    }
-    let name = name.to_lowercase();
-    let limit = (name.len() / 3).min(3);
-    candidates
-        .into_iter()
-        .filter(|candidate| candidate.len().abs_diff(name.len()) <= limit)
-        .take(1_000)
-        .map(|candidate| {
-            (
-                strsim::osa_distance(&name, &candidate.to_lowercase()),
-                candidate,
-            )
-        })
-        .filter(|(distance, _)| *distance <= limit)
-        .min()
-        .map(|(_, candidate)| candidate)
+    spelling::internal::nearest_field(name, candidates)
 }

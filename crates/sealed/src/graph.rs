@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use schedule::internal::{Ties, topological_order};
 use serde_json::Value;
 
 use crate::lifecycle::Lifecycle;
@@ -215,30 +216,17 @@ fn resolve(nodes: &[Node]) -> Result<Vec<Vec<usize>>, Error> {
     nodes.iter().map(targets).collect()
 }
 
-/// Sorts with Kahn's algorithm. Ties keep their order.
+/// Puts each node after its dependencies. Ties keep their order.
 fn sort_topologically(nodes: Vec<Node>) -> Result<Vec<Node>, Error> {
-    let mut dependents = vec![Vec::new(); nodes.len()];
-    let mut waiting = Vec::new();
-    for (index, targets) in resolve(&nodes)?.into_iter().enumerate() {
-        waiting.push(targets.len());
-        for target in targets {
-            dependents[target].push(index);
-        }
-    }
-    let mut eligible: BTreeSet<_> = (0..nodes.len())
-        .filter(|index| waiting[*index] == 0)
-        .collect();
+    let targets = resolve(&nodes)?.into_iter().enumerate();
+    let edges = targets.flat_map(|(index, own)| own.into_iter().map(move |target| (target, index)));
+    let order = topological_order(nodes.len(), edges, Ties::Lowest);
     let mut remaining: Vec<_> = nodes.into_iter().map(Some).collect();
-    let mut sorted = Vec::new();
-    while let Some(index) = eligible.pop_first() {
-        sorted.extend(remaining[index].take());
-        for &dependent in &dependents[index] {
-            waiting[dependent] -= 1;
-            if waiting[dependent] == 0 {
-                eligible.insert(dependent);
-            }
-        }
-    }
+    let sorted = Vec::from_iter(
+        order
+            .into_iter()
+            .filter_map(|index| remaining[index].take()),
+    );
     match remaining.into_iter().flatten().next() {
         Some(node) => Err(Error::Cycle(node.id)),
         None => Ok(sorted),

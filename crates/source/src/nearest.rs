@@ -21,7 +21,7 @@ pub fn nearest<'a>(existing: impl IntoIterator<Item = &'a str>, wanted: &str) ->
             });
         }
         None => existing.sort_by_cached_key(|name| {
-            let similarity = strsim::normalized_damerau_levenshtein(name, wanted);
+            let similarity = spelling::internal::similarity(name, wanted);
             std::cmp::Reverse((similarity * 1000.0) as u32)
         }),
     }

@@ -168,7 +168,7 @@ fn unknown_name(name: &str, known: &BTreeSet<String>) -> DeployError {
     let (kind, rest) = parts(name);
     let ranked = known.iter().map(|known| {
         let (other_kind, other) = parts(known);
-        let distance = strsim::osa_distance(&rest, &other);
+        let distance = spelling::internal::edits(&rest, &other);
         (distance, kind.is_empty() != other_kind.is_empty(), known)
     });
     DeployError::Unsafe {

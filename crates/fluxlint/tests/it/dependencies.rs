@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// The product crates from the lowest layer to the highest. A crate may depend on earlier ones only.
-const LAYERS: &str = "gostd gourl yaml vfs gotmpl kustomize helm schedule kubeapi diff cel schema apiserver admission config model catalog \
+const LAYERS: &str = "gostd gourl yaml vfs gotmpl kustomize helm schedule spelling kubeapi diff cel schema apiserver admission config model catalog \
     netpol packagespec sealed package packageout \
     flux source supply upstream observed transition validation link lint impact baseline engine init report evidence verdict rollout cluster fluxlint";
 /// `source`, `cluster` and their users, which may need C or an async runtime.

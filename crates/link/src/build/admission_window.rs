@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use model::{ObjectId, Provision, RenderedEntrypoint};
 use rustc_hash::FxHashSet;
+use schedule::internal::reachable;
 use schedule::{Delay, Event as Node, Graph};
 
 use crate::build::linked::Linked;
@@ -192,20 +193,16 @@ pub(crate) fn add_edges(
 
 /// Returns an event and all events that it may wait for.
 fn ancestors(graph: &Graph<Event, Reason>, event: Node) -> FxHashSet<Node> {
-    let mut seen = FxHashSet::default();
-    let mut stack = vec![event];
-    while let Some(event) = stack.pop() {
-        if seen.insert(event) {
-            let needs = graph
-                .needs_of(event)
-                .iter()
-                .filter_map(|need| graph.get(*need));
-            stack.extend(
-                needs
-                    .flat_map(|need| &need.producers)
-                    .map(|producer| producer.event),
-            );
-        }
-    }
-    seen
+    FxHashSet::from_iter(reachable([event], |event| producers(graph, event)))
+}
+
+/// Returns the events that can meet the needs of an event.
+pub(crate) fn producers(graph: &Graph<Event, Reason>, event: Node) -> impl Iterator<Item = Node> {
+    let needs = graph
+        .needs_of(event)
+        .iter()
+        .filter_map(|need| graph.get(*need));
+    needs
+        .flat_map(|need| &need.producers)
+        .map(|producer| producer.event)
 }

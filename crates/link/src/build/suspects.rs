@@ -27,7 +27,7 @@ fn family(resource: &ClusterResourceRef) -> (EcoString, EcoString) {
 
 /// Nothing proves that these names are wrong, so two edits are too many: `radarr`, `sonarr`.
 pub(crate) fn is_one_edit(a: &str, b: &str) -> bool {
-    is_typo(a, b) && strsim::damerau_levenshtein(&a.to_lowercase(), &b.to_lowercase()) < 2
+    is_typo(a, b) && spelling::internal::edits(&a.to_lowercase(), &b.to_lowercase()) < 2
 }
 
 impl Linked<'_> {

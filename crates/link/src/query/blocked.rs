@@ -1,7 +1,7 @@
 //! Finds the components that wait for events which never fire.
 
 use model::ComponentKind;
-use rustc_hash::FxHashSet;
+use schedule::internal::reachable;
 use schedule::{Closure, Event as Node, Selection};
 
 use crate::build::linked::Linked;
@@ -17,17 +17,11 @@ impl Linked<'_> {
 
     /// Returns the components that cannot become ready because these events never fire, sorted.
     pub fn blocked_from(&self, events: impl IntoIterator<Item = Event>) -> Vec<usize> {
-        let mut stack = self.unfired(events);
-        let mut seen = FxHashSet::default();
         let mut blocked = Vec::new();
-        while let Some(event) = stack.pop() {
-            if !seen.insert(event) {
-                continue;
-            }
+        for event in reachable(self.unfired(events), |event| self.still_waiting_for(event)) {
             if let Some(Event::Component(at, Phase::Ready)) = self.graph.key(event) {
                 blocked.push(*at);
             }
-            stack.extend(self.still_waiting_for(event));
         }
         blocked.sort_unstable();
         blocked

@@ -5,8 +5,10 @@
 
 use model::SourceKey;
 use rustc_hash::FxHashSet;
+use schedule::internal::reachable;
 use schedule::{Event as Node, Graph, Need};
 
+use crate::build::admission_window::producers;
 use crate::build::linked::Linked;
 use crate::types::{Cause, EdgeKind, Event, Phase, Reason};
 
@@ -190,27 +192,14 @@ impl<'a> Commit<'a> {
     /// Returns, per component, whether it is changed or a changed component waits for it.
     pub fn affected(&self, graph: &Graph<Event, Reason>) -> Vec<bool> {
         let mut affected = vec![false; self.effects.len()];
-        let mut seen = FxHashSet::default();
-        let events = graph.events();
-        let mut stack: Vec<Node> = events
-            .filter(|event| self.effect(*event) == Effect::Changed)
-            .collect();
-        while let Some(event) = stack.pop() {
-            if self.effect(event) == Effect::None || !seen.insert(event) {
-                continue;
-            }
+        let changed = graph
+            .events()
+            .filter(|event| self.effect(*event) == Effect::Changed);
+        let next = |event| producers(graph, event).filter(|it| self.effect(*it) != Effect::None);
+        for event in reachable(changed, next) {
             if let Some(slot) = self.owner(event).and_then(|at| affected.get_mut(at)) {
                 *slot = true;
             }
-            let needs = graph
-                .needs_of(event)
-                .iter()
-                .filter_map(|need| graph.get(*need));
-            stack.extend(
-                needs
-                    .flat_map(|need| &need.producers)
-                    .map(|producer| producer.event),
-            );
         }
         affected
     }

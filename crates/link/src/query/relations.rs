@@ -2,6 +2,7 @@
 
 use rustc_hash::FxHashSet;
 use schedule::Precedence;
+use schedule::internal::reachable;
 
 use crate::build::linked::Linked;
 use crate::build::resolve::{Providers, Target};
@@ -15,14 +16,7 @@ impl Linked<'_> {
 
     /// Returns `root` and its descendants, sorted.
     pub fn descendants(&self, root: usize) -> Vec<usize> {
-        let mut seen = FxHashSet::default();
-        let mut stack = Vec::from_iter(self.component(root).map(|_| root));
-        while let Some(at) = stack.pop() {
-            if seen.insert(at) {
-                stack.extend(self.children(at));
-            }
-        }
-        let mut all = Vec::from_iter(seen);
+        let mut all = reachable(self.component(root).map(|_| root), |at| self.children(at));
         all.sort_unstable();
         all
     }

@@ -3,6 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use schedule::internal::reachable;
+
 use super::{Diagram, EdgeKind};
 
 /// The symbols that replace arrows. They differ in shape, so they do not rely on colour.
@@ -42,8 +44,9 @@ pub(super) fn find(diagram: &Diagram, focus: &[usize]) -> Vec<Hub> {
     candidates.sort_by_key(|at| Reverse(after[*at].len()));
     let mut symbols = 0..SYMBOLS.len();
     let hub = |node: usize| {
-        let (earlier, later) = (reachable(&before, node), reachable(&after, node));
-        let is_related = |at: usize| earlier[at] || later[at] || diagram.nodes[at].kind.is_none();
+        let along = |next: &[BTreeSet<usize>]| reachable([node], |at| next[at].iter().copied());
+        let related = BTreeSet::from_iter([along(&before), along(&after)].concat());
+        let is_related = |at: usize| related.contains(&at) || diagram.nodes[at].kind.is_none();
         // A node late in the graph is also related to all others, but most of them precede it.
         let is_root = after[node].len() > nodes / 2 && (0..nodes).all(is_related);
         let symbol = match is_root {
@@ -57,16 +60,4 @@ pub(super) fn find(diagram: &Diagram, focus: &[usize]) -> Vec<Hub> {
         })
     };
     candidates.into_iter().filter_map(hub).collect()
-}
-
-/// Returns whether each node is `start` or reachable from it.
-fn reachable(next: &[BTreeSet<usize>], start: usize) -> Vec<bool> {
-    let mut seen = vec![false; next.len()];
-    let mut stack = vec![start];
-    while let Some(at) = stack.pop() {
-        if !std::mem::replace(&mut seen[at], true) {
-            stack.extend(&next[at]);
-        }
-    }
-    seen
 }

@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 
-use model::ComponentKind;
+use model::internal::{Named, find_named};
 
-use super::{Diagram, EdgeKind, Node, Simplification, Views};
+use super::{Diagram, EdgeKind, Simplification, Views};
 
 /// The grouping of nodes in a drawing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -69,29 +69,13 @@ impl Selection {
     }
 }
 
-/// Finds nodes by ID, or else by unique name. A Kustomization takes precedence over a
-/// HelmRelease, since the two often share a name.
 fn find_nodes(diagram: &Diagram, name: &str) -> Vec<usize> {
-    let of = |is: &dyn Fn(&Node) -> bool| -> Vec<usize> {
-        let nodes = diagram.nodes.iter().enumerate();
-        nodes
-            .filter(|(_, node)| is(node))
-            .map(|(at, _)| at)
-            .collect()
-    };
-    let exact = of(&|node| node.id == name);
-    if !exact.is_empty() {
-        return exact;
-    }
-    for &kind in ComponentKind::ALL {
-        let matches = of(&|node| node.kind == Some(kind) && node.name == name);
-        match matches.len() {
-            0 => {}
-            1 => return matches,
-            _ => return Vec::new(),
-        }
-    }
-    Vec::new()
+    let nodes = diagram.nodes.iter().map(|node| Named {
+        id: &node.id,
+        kind: node.kind,
+        name: &node.name,
+    });
+    find_named(nodes, name)
 }
 
 fn unknown(diagrams: &[Diagram], name: &str) -> UnknownComponentError {

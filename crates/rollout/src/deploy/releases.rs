@@ -319,9 +319,6 @@ pub fn prune_with_hooks<'a>(
 
 /// Returns `start` and all that its edges lead to.
 fn reachable<'a>(start: &BTreeSet<usize>, edges: impl Fn(usize) -> &'a [usize]) -> BTreeSet<usize> {
-    let (mut found, mut pending) = (start.clone(), Vec::from_iter(start.iter().copied()));
-    while let Some(index) = pending.pop() {
-        pending.extend(edges(index).iter().filter(|next| found.insert(**next)));
-    }
-    found
+    let next = |index| edges(index).iter().copied();
+    BTreeSet::from_iter(schedule::internal::reachable(start.iter().copied(), next))
 }

@@ -1,9 +1,9 @@
 //! A misspelling and its correction, from which both the help and the fix of a finding derive.
 
 use ecow::{EcoString, eco_format};
+use spelling::internal::is_typo;
 
 use super::dictionary::{Dictionary, is_slip};
-use super::suggest::is_typo;
 
 /// The part of a document that a [`Correction`] changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,7 +123,7 @@ pub fn is_only_match<'a>(old: &str, new: &str, known: impl IntoIterator<Item = &
     }
     let edits = |other: &str| match written == other {
         true => 0,
-        false => strsim::osa_distance(&written, other),
+        false => spelling::internal::edits(&written, other),
     };
     let least = edits(&intended);
     let others = known.into_iter().filter(|it| *it != old && *it != new);

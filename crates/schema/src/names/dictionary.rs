@@ -7,9 +7,9 @@ use std::ops::Range;
 use std::sync::LazyLock;
 
 use rustc_hash::FxHashMap;
+use spelling::internal::is_typo;
 
 use super::correction::{Correction, Site};
-use super::suggest::is_typo;
 
 /// The longest name that is corrected.
 const MAX_NAME_LEN: usize = 100;
@@ -145,7 +145,7 @@ pub fn is_slip(a: &str, b: &str) -> bool {
     let replaced = a.bytes().zip(b.bytes()).filter(|(a, b)| a != b).count();
     let is_other_word =
         a.len() == b.len() && replaced == 1 && extra_words(a, b).any(|word| word.len() < 5);
-    a.eq_ignore_ascii_case(b) || !is_other_word && strsim::osa_distance(a, b) == 1
+    a.eq_ignore_ascii_case(b) || !is_other_word && spelling::internal::edits(a, b) == 1
 }
 
 /// Splits a name at its capitals and at everything but letters: `caTLSBundle` has three words.

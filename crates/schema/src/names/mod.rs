@@ -3,5 +3,4 @@
 pub(crate) mod correction;
 pub(crate) mod dictionary;
 pub(crate) mod outline;
-pub(crate) mod suggest;
 pub(crate) mod survey;

@@ -1,9 +1,9 @@
 //! Lists the fields of a custom resource that no enforced schema declares.
 
+use spelling::internal::is_typo;
 use yaml::{Node, Span, Text};
 
 use super::outline::Outline;
-use super::suggest::is_typo;
 use crate::context::{is_unknown, key_of};
 use crate::path::Path;
 use crate::shape::{Document, LazyShape, OBJECT_META, Shape, is_meta_field, type_of};

@@ -4,6 +4,7 @@
 use ecow::EcoString;
 use helm::{Chart, Data};
 use memchr::memmem;
+pub(super) use spelling::internal::nearest_value_key as misspelt;
 
 use super::path;
 use crate::chart::LoadedChart;
@@ -130,26 +131,6 @@ impl<'a> Sources<'a> {
         }
         best
     }
-}
-
-/// Returns the known key that is a slip away: in case or separators, by one edit, or by two from
-/// eight characters.
-pub(super) fn misspelt<'a>(key: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let plain = |key: &str| key.to_lowercase().replace(['-', '_'], "");
-    let letters = |key: &str| key.replace(|c: char| c.is_ascii_digit(), "");
-    let own = plain(key);
-    let distance = |other: &str| {
-        let allowed = match own.len().max(other.len()) {
-            ..4 => 0,
-            4..8 => 1,
-            _ => 2,
-        };
-        (own.len().abs_diff(other.len()) <= allowed + 2 && letters(key) != letters(other))
-            .then(|| strsim::damerau_levenshtein(&own, &plain(other)))
-            .filter(|edits| *edits <= allowed)
-    };
-    let near = (known.into_iter()).filter_map(|other| Some((distance(other)?, other)));
-    near.min().map(|(_, other)| other)
 }
 
 /// Whether a key may as well be meant as another of `known` than as its sibling `intended`.

@@ -28,7 +28,8 @@ pub fn resolve(
             // The namespace is often left out.
             let ranked = deployed.iter().map(|it| written(*it)).map(|known| {
                 let short = known.rsplit('/').next().unwrap_or(known);
-                let distances = [known.as_str(), short].map(|it| strsim::osa_distance(name, it));
+                let distances =
+                    [known.as_str(), short].map(|it| spelling::internal::edits(name, it));
                 (distances[0].min(distances[1]), known)
             });
             Error::new(format!("the cluster has no instance `{name}`")).help(match ranked.min() {

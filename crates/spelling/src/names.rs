@@ -2,6 +2,8 @@
 
 use ecow::EcoString;
 
+use crate::internal::edits;
+
 /// The length from which a string is no name. Comparing two takes quadratic time.
 const TOO_LONG: usize = 254;
 
@@ -112,15 +114,15 @@ pub fn is_typo(a: &str, b: &str) -> bool {
         return false;
     }
     let letters = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
-    let edits = strsim::damerau_levenshtein(a, b);
+    let count = edits(a, b);
     let words = || a.split(['-', '.', '_']).zip(b.split(['-', '.', '_']));
     let is_other_word = |(a, b): (&str, &str)| {
         let is_swap = Letters::of(a).0 == Letters::of(b).0;
-        !is_swap && 2 * strsim::damerau_levenshtein(a, b) >= a.len().max(b.len()) && a != b
+        !is_swap && 2 * edits(a, b) >= a.len().max(b.len()) && a != b
     };
     let same_words = a.split(['-', '.', '_']).count() == b.split(['-', '.', '_']).count();
-    let is_extra_word = !same_words && is_one_word_more(a, b) && edits > 1;
-    edits <= allowed
+    let is_extra_word = !same_words && is_one_word_more(a, b) && count > 1;
+    count <= allowed
         && letters(a) != letters(b)
         && !is_extra_word
         && !(same_words && words().any(is_other_word))
@@ -128,11 +130,11 @@ pub fn is_typo(a: &str, b: &str) -> bool {
 
 /// Returns the distance between two names, or `None` if they are not similar.
 fn distance(a: &str, b: &str) -> Option<usize> {
-    let edits = strsim::damerau_levenshtein(a, b);
-    if edits <= max_typos(a, b) {
-        return Some(edits);
+    let count = edits(a, b);
+    if count <= max_typos(a, b) {
+        return Some(count);
     }
-    is_one_word_more(a, b).then_some(EXTRA_WORD + edits)
+    is_one_word_more(a, b).then_some(EXTRA_WORD + count)
 }
 
 fn is_one_word_more(a: &str, b: &str) -> bool {
