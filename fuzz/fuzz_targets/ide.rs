@@ -1,8 +1,8 @@
 //! Runs the queries of an editor in an arbitrary buffer.
 #![no_main]
 
-use engine::internal::{Cursor, complete, definitions, hover};
 use engine::{Project, RenderOptions};
+use ide::internal::{Cursor, complete, definitions, hover};
 use libfuzzer_sys::fuzz_target;
 use vfs::{Memory, Tree};
 

@@ -1,6 +1,7 @@
 //! Items for the other crates of fluxlint. They are not part of the supported API.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use config::{Spanned, Version};
 
@@ -12,18 +13,18 @@ pub use crate::fix::{
     fix, fixes, other_cluster_files, select_findings, unfiltered,
 };
 pub use crate::focus::Focus;
-pub use crate::ide::{
-    Completion, Cursor, Hover, Target, complete, definitions, hover, references, rendered,
-};
-pub use crate::import::{ImportOptions, Imported, import};
 pub use crate::line_endings::restore_line_endings;
-pub use crate::manifests::skipped_files;
+pub use crate::manifests::{read as decode_manifest, skipped_files};
 pub use crate::network::defer_downloads;
-pub use crate::pool::on_own_threads;
+pub use crate::pool::{install, on_own_threads};
 pub use crate::project::root_around;
 pub use crate::review::history::{base_has_moved, base_of_push, is_own_base, untracked};
 pub use crate::review::{analyse_resumed, default_base, messages, rows};
-pub use crate::why::{Affected, Effects, Origin, Origins, Role, Step, Unseen, effects, origins};
+pub use crate::snapshot::format_location;
+pub use crate::why::{
+    Affected, Effects, Origin, Origins, Role, Step, Unseen, effects, input, origins, read,
+    variables,
+};
 use crate::{Analysis, ConfigSource, Error, Host, Project};
 
 /// Returns the files of a host with the default configuration, for when its own is invalid.
@@ -38,6 +39,32 @@ pub fn unconfigured(host: &mut Host) -> Result<Project, Error> {
 /// Returns the unredacted remarks on the fetches of a snapshot, which an analysis also has.
 pub fn fetch_notices(snapshot: &crate::Snapshot) -> &[ecow::EcoString] {
     snapshot.fetch_notices()
+}
+
+/// Returns the catalog of a snapshot, with the entries of the repository.
+pub fn catalog(snapshot: &crate::Snapshot) -> &link::internal::Catalog {
+    snapshot.catalog()
+}
+
+/// Returns a release that can be rendered again, unless its chart is unavailable.
+pub fn probe<'a>(
+    snapshot: &'a crate::Snapshot,
+    entrypoint: &model::RenderedEntrypoint,
+    id: model::ComponentId,
+) -> Option<flux::internal::Probe<'a>> {
+    snapshot.probe(entrypoint, id)
+}
+
+/// Returns the providers of remote content, in lookup order.
+///
+/// # Errors
+///
+/// Fails if a configured mirror cannot be opened.
+pub fn mirrors(
+    project: &Project,
+    options: &crate::RenderOptions<'_>,
+) -> Result<Vec<Arc<dyn flux::Mirror>>, Error> {
+    project.mirrors(options, project.fetcher(options))
 }
 
 /// Returns the files that a host has read since they last changed.

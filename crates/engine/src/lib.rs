@@ -42,9 +42,7 @@ mod fix;
 mod focus;
 mod graph;
 mod host;
-mod ide;
 mod images;
-mod import;
 mod inactive;
 #[doc(hidden)]
 pub mod internal;

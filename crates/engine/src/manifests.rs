@@ -185,7 +185,7 @@ fn component(decoded: Vec<Decoded>) -> Component {
 }
 
 /// Decodes the objects of a file.
-pub(crate) fn read(manifest: &Manifest, source_map: &SourceMap) -> Vec<Decoded> {
+pub fn read(manifest: &Manifest, source_map: &SourceMap) -> Vec<Decoded> {
     let text = match yaml::decode(&manifest.bytes, FileId::NONE) {
         Ok(text) => text,
         Err(error) => {

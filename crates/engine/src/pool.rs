@@ -28,7 +28,7 @@ pub fn on_own_threads<T: Send>(work: impl FnOnce() -> T + Send) -> T {
 
 /// Runs `work` and its parallel iterators on the engine's threads, or on the caller's if the
 /// system cannot start them.
-pub(crate) fn install<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+pub fn install<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     match &*POOL {
         Some(pool) if !IS_SEPARATE.get() => pool.install(work),
         _ => work(),

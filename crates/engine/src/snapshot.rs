@@ -233,7 +233,8 @@ impl Snapshot {
     }
 }
 
-pub(crate) fn format_location(source_map: &SourceMap, span: Span) -> Option<String> {
+/// Formats a span as `file:line:column`.
+pub fn format_location(source_map: &SourceMap, span: Span) -> Option<String> {
     let at = source_map.location(span)?;
     Some(format!("{}:{}:{}", at.file, at.line, at.column))
 }

@@ -8,7 +8,7 @@ mod field;
 mod line;
 mod name;
 mod unseen;
-pub(crate) mod variables;
+pub mod variables;
 
 pub use field::{Origin, Origins, Role, Step, origins};
 pub use line::{Affected, Effects, effects};
@@ -39,13 +39,13 @@ fn render_edited(
 }
 
 /// Returns the text of a file in a project.
-pub(crate) fn read(project: &Project, file: &str) -> Option<String> {
+pub fn read(project: &Project, file: &str) -> Option<String> {
     let bytes = project.tree().read(file).ok()?;
     Some(yaml::decode(&bytes, yaml::FileId::NONE).ok()?.into_owned())
 }
 
 /// Returns a rendered ConfigMap or Secret.
-pub(crate) fn input<'a>(entrypoint: &'a RenderedEntrypoint, to: &Reference) -> Option<&'a Node> {
+pub fn input<'a>(entrypoint: &'a RenderedEntrypoint, to: &Reference) -> Option<&'a Node> {
     let mut objects = entrypoint.components.iter().flat_map(Component::objects);
     let found = objects.find(|object| {
         let own = &object.identity;

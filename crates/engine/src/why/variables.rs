@@ -8,7 +8,7 @@ use yaml::Node;
 use super::input;
 
 /// The origin of a variable's value.
-pub(crate) struct Definition<'a> {
+pub struct Definition<'a> {
     /// A phrase that follows the variable's name.
     pub source: String,
     /// The value, if a manifest has it.
@@ -17,12 +17,13 @@ pub(crate) struct Definition<'a> {
     pub is_secret: bool,
 }
 
-pub(crate) fn is_name_char(c: char) -> bool {
+/// Whether the name of a variable can contain a character.
+pub fn is_name_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || c == '_'
 }
 
 /// Returns the names in the `${…}` expressions of a text, with their ranges.
-pub(crate) fn uses(text: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
+pub fn uses(text: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
     let starts = (text.match_indices("${")).filter(|(at, _)| !text[..*at].ends_with('$'));
     starts.filter_map(|(at, _)| {
         // `${#NAME}` is the length of the value.
@@ -33,7 +34,7 @@ pub(crate) fn uses(text: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
 }
 
 /// Returns the definition that a Kustomization uses.
-pub(crate) fn definition<'a>(
+pub fn definition<'a>(
     entrypoint: &'a RenderedEntrypoint,
     owner: &'a Component,
     name: &str,

@@ -4,7 +4,6 @@
 
 mod cache;
 mod host;
-mod ide;
 mod resource_sets;
 
 use engine::{Analysis, AnalysisOptions, OpenOptions, Project, RenderOptions, Snapshot};

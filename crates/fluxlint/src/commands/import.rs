@@ -2,8 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use engine::internal::{ImportOptions, confine, import, root_around};
+use engine::internal::{confine, root_around};
 use engine::{Error, Project};
+use import::internal::{ImportOptions, import};
 
 use super::build::{path_below, real_path};
 use crate::cli::ImportArgs;

@@ -194,7 +194,7 @@ fn is_same_yaml(a: &str, b: &str) -> bool {
 
 fn rendered(context: &Context, state: &State, offset: usize) -> Option<String> {
     let mut cursors = context.cursors(state, offset).into_iter();
-    Some(state.redact(&cursors.find_map(engine::internal::rendered)?))
+    Some(state.redact(&cursors.find_map(ide::internal::rendered)?))
 }
 
 /// Opens the objects that a document renders to, and returns the URI of their file.

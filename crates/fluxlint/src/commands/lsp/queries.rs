@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use engine::Error;
-use engine::internal::{self as ide, Cursor, Target};
+use ide::internal::{self as queries, Cursor, Target};
 use lint::SecretMask;
 use lsp_types::{
     CompletionItem, CompletionItemKind, CompletionTextEdit, DocumentChanges, Documentation, Hover,
@@ -91,7 +91,7 @@ pub fn complete(context: &Context, offset: usize) -> Result<Vec<CompletionItem>,
     let (state, lines) = (context.state(), context.lines());
     let cursors = context.cursors(&state, offset).into_iter();
     let mut seen = HashSet::new();
-    let completions = cursors.flat_map(ide::complete).filter(|one| {
+    let completions = cursors.flat_map(queries::complete).filter(|one| {
         seen.insert(one.label.clone()) && (one.is_key || state.redact(&one.text) == one.text)
     });
     let items = completions.enumerate().map(|(rank, one)| CompletionItem {
@@ -121,7 +121,7 @@ pub fn hover(context: &Context, offset: usize) -> Result<Option<Hover>, Error> {
     let hover = context
         .cursors(&state, offset)
         .into_iter()
-        .find_map(ide::hover);
+        .find_map(queries::hover);
     Ok(hover.map(|hover| {
         let content = context.markup(Feature::MarkdownInHovers, state.redact(&hover.markdown));
         Hover {
@@ -132,11 +132,11 @@ pub fn hover(context: &Context, offset: usize) -> Result<Option<Hover>, Error> {
 }
 
 pub fn definitions(context: &Context, offset: usize) -> Result<Vec<Location>, Error> {
-    locations(context, offset, ide::definitions)
+    locations(context, offset, queries::definitions)
 }
 
 pub fn references(context: &Context, offset: usize) -> Result<Vec<Location>, Error> {
-    locations(context, offset, ide::references)
+    locations(context, offset, queries::references)
 }
 
 fn locations(
