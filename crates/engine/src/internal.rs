@@ -5,22 +5,22 @@ use std::sync::Arc;
 
 use config::{Spanned, Version};
 
-pub use crate::accepted::{has_obstacle, unblocked};
 pub use crate::account::{Account, ClusterAccount, Gap, Reviewed, Weight, account};
-use crate::checkout::Checkout;
+pub use crate::analysis::accepted::{has_obstacle, unblocked};
+pub use crate::analysis::focus::Focus;
 pub use crate::fix::{
     Analyses, Budget, ChangedFile, Decision, FileEdit, FixOptions, Fixed, QuickFix, align_fixes,
     fix, fixes, other_cluster_files, select_findings, unfiltered,
 };
-pub use crate::focus::Focus;
-pub use crate::line_endings::restore_line_endings;
-pub use crate::manifests::{read as decode_manifest, skipped_files};
-pub use crate::network::defer_downloads;
 pub use crate::pool::{install, on_own_threads};
+use crate::project::checkout::Checkout;
+pub use crate::project::line_endings::restore_line_endings;
 pub use crate::project::root_around;
+pub use crate::render::manifests::{read as decode_manifest, skipped_files};
+pub use crate::render::network::defer_downloads;
+pub use crate::render::snapshot::format_location;
 pub use crate::review::history::{base_has_moved, base_of_push, is_own_base, untracked};
 pub use crate::review::{analyse_resumed, default_base, messages, rows};
-pub use crate::snapshot::format_location;
 pub use crate::why::{
     Affected, Effects, Origin, Origins, Role, Step, Unseen, effects, input, origins, read,
     variables,
@@ -88,7 +88,7 @@ pub fn can_run_kyverno(snapshot: &crate::Snapshot) -> bool {
         .configs()
         .kyverno
         .command()
-        .and_then(crate::kyverno::find)
+        .and_then(crate::analysis::kyverno::find)
         .is_ok()
 }
 

@@ -26,61 +26,35 @@
 //! # Ok::<(), engine::Error>(())
 //! ```
 
-mod accepted;
 mod account;
 mod analysis;
-mod build_store;
-mod cache;
-mod catalog;
-mod changes;
-mod checkout;
 mod comparison;
-mod config_file;
-mod configs;
 mod error;
 mod fix;
-mod focus;
-mod graph;
 mod host;
-mod images;
-mod inactive;
 #[doc(hidden)]
 pub mod internal;
-mod kyverno;
-mod line_endings;
-mod manifests;
-mod mirror_files;
-mod network;
-mod notices;
-mod observations;
 mod packages;
 mod pool;
 mod project;
-mod redaction;
 mod render;
 mod review;
-mod revision;
-mod schemas;
-mod settings;
 mod shard;
-mod snapshot;
-mod validation;
-mod values;
 mod why;
 
+pub use analysis::graph::DependencyGraph;
+pub use analysis::observations::Observations;
 pub use analysis::{Analysis, AnalysisOptions};
-pub use cache::RenderCache;
 pub use comparison::Comparison;
 pub use error::Error;
-pub use graph::DependencyGraph;
 pub use host::Host;
-pub use images::CONTRACT_ATTACHMENT;
-pub use manifests::Manifest;
-pub use network::{FetchObserver, NetworkOptions};
-pub use observations::Observations;
 pub use packages::{Compilation, Packages};
 pub use pool::STACK_SIZE;
 pub use project::{ConfigSource, OpenOptions, Project};
+pub use render::cache::RenderCache;
+pub use render::images::CONTRACT_ATTACHMENT;
+pub use render::manifests::Manifest;
+pub use render::network::{FetchObserver, NetworkOptions};
+pub use render::snapshot::Snapshot;
 pub use render::{RenderObserver, RenderOptions};
 pub use shard::{Condition, Deferred, Shard, ShardInfo};
-pub use snapshot::Snapshot;

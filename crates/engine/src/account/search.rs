@@ -10,7 +10,8 @@ use model::{Artifact, Component, Problem, RenderedEntrypoint, State};
 use vfs::Kind;
 
 use super::readers::{Obstacle, Reach, Reader, Unrendered};
-use crate::{Project, RenderOptions, Snapshot, settings};
+use crate::render::settings;
+use crate::{Project, RenderOptions, Snapshot};
 
 /// Finds the readers of the files of a project, which `snapshot` has rendered.
 pub(crate) fn unrendered_readers(project: &Project, snapshot: &Snapshot) -> Unrendered {

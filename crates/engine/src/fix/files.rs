@@ -10,7 +10,8 @@ use lint::{Finding, Fix};
 use yaml::{FileId, SourceMap};
 
 use super::FixOptions;
-use crate::{Analysis, Project, Snapshot, line_endings};
+use crate::project::line_endings;
+use crate::{Analysis, Project, Snapshot};
 
 /// A file of the project, before and after all fixes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -9,7 +9,8 @@ use lint::{Finding, Notice};
 use model::{IgnoredInput, IgnoredReason, RenderedEntrypoint, Unreached};
 use yaml::{SourceMap, Span};
 
-use crate::{Analysis, AnalysisOptions, Snapshot, analysis, notices};
+use crate::analysis::notices;
+use crate::{Analysis, AnalysisOptions, Snapshot, analysis};
 
 /// The start of a suppression comment.
 const COMMENT: &str = "fluxlint: ignore";

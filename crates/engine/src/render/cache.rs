@@ -8,9 +8,9 @@ use flux::BuildCache;
 use model::internal::{Lease, Summaries};
 use validation::ValidationCache;
 
-use crate::build_store::DiskStore;
-use crate::kyverno;
-use crate::mirror_files::MirrorFiles;
+use crate::analysis::kyverno;
+use crate::render::build_store::DiskStore;
+use crate::render::mirror_files::MirrorFiles;
 
 /// The further renders that an entry survives for each render that uses it.
 const EXTENSION: u8 = 3;

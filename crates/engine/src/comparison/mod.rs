@@ -1,5 +1,9 @@
 //! Two revisions of a project, and the effect of the change between them.
 
+pub(crate) mod changes;
+pub(crate) mod inactive;
+pub(crate) mod values;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
@@ -12,9 +16,7 @@ use vfs::{Kind, Tree};
 
 use crate::analysis::Base;
 use crate::review::Repair;
-use crate::{
-    Analysis, AnalysisOptions, Error, Project, RenderOptions, Snapshot, inactive, pool, review,
-};
+use crate::{Analysis, AnalysisOptions, Error, Project, RenderOptions, Snapshot, pool, review};
 
 /// The snapshots before and after a change, with their objects paired.
 ///
@@ -188,7 +190,7 @@ impl Comparison {
                 head: new,
                 transition: &transition,
             };
-            transition.values = crate::values::changes(compared, [&base, &head]);
+            transition.values = values::changes(compared, [&base, &head]);
             (index, transition)
         };
         let transitions = pool::install(|| head.entrypoints().par_iter().map(compare).collect());

@@ -3,7 +3,7 @@
 use config::Config;
 use ecow::EcoString;
 
-use crate::kyverno::Program;
+use crate::analysis::kyverno::Program;
 
 /// The shared configuration, and those of the entrypoints with settings of their own.
 #[derive(Clone)]

@@ -1,5 +1,17 @@
 //! Renders a project into a snapshot.
 
+pub(crate) mod build_store;
+pub(crate) mod cache;
+pub(crate) mod configs;
+pub(crate) mod images;
+pub(crate) mod manifests;
+pub(crate) mod mirror_files;
+pub(crate) mod network;
+pub(crate) mod redaction;
+pub(crate) mod schemas;
+pub(crate) mod settings;
+pub(crate) mod snapshot;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -8,10 +20,10 @@ use flux::{Mirror, Progress, SecretValues, Settings, Survey};
 use supply::{LookupLog, Network, Recording, Rewriting};
 use vfs::GitRepository;
 
+use crate::project::revision;
 use crate::shard::Plan;
 use crate::{
-    Error, NetworkOptions, Packages, Project, RenderCache, Shard, Snapshot, network, packages,
-    pool, revision, schemas, settings,
+    Error, NetworkOptions, Packages, Project, RenderCache, Shard, Snapshot, packages, pool,
 };
 
 /// A callback for rendering progress. It is called from several threads.
@@ -172,7 +184,7 @@ impl Project {
                     .retain(|fact| fact.provides != model::Provision::Entrypoint);
             }
         }
-        let catalog = match crate::catalog::read(self.tree()) {
+        let catalog = match crate::project::catalog::read(self.tree()) {
             // A change must be able to repair the catalog.
             Err(_) if self.is_base => Default::default(),
             catalog => catalog?,
@@ -201,26 +213,28 @@ impl Project {
         let mut notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;
         notices.extend(self.notices());
         let directory = self.root().filter(|_| self.revision().is_none());
-        notices.extend(crate::catalog::skipped_files(self.tree(), directory));
-        notices.extend(crate::catalog::ineffective_entries(
+        notices.extend(crate::project::catalog::skipped_files(
+            self.tree(),
+            directory,
+        ));
+        notices.extend(crate::project::catalog::ineffective_entries(
             self.tree(),
             &catalog,
             (!settings.partial && shard.is_none()).then_some(&repository),
         ));
         if shard.is_none() {
-            notices.extend(crate::notices::misplaced_overrides(
+            notices.extend(crate::analysis::notices::misplaced_overrides(
                 self.config(),
                 &repository,
             ));
         }
         if !settings.partial && shard.is_none() {
-            notices.extend(crate::notices::unused_contract(self.tree(), &repository));
+            notices.extend(crate::analysis::notices::unused_contract(
+                self.tree(),
+                &repository,
+            ));
         }
-        notices.extend(crate::images::load(
-            self,
-            fetcher.as_deref(),
-            &mut repository,
-        ));
+        notices.extend(images::load(self, fetcher.as_deref(), &mut repository));
         let fetch_notices = fetcher.as_ref().map(|fetcher| fetcher.notices());
         self.require_objects()?;
         let statistics = fetcher.map(|fetcher| fetcher.statistics());

@@ -12,8 +12,8 @@ use model::{Component, ComponentId, RenderedEntrypoint, Repository};
 use source::Statistics;
 use yaml::{SourceMap, Span};
 
-use crate::cache::Results;
-use crate::configs::Configs;
+use crate::render::cache::Results;
+use crate::render::configs::Configs;
 use crate::{Packages, ShardInfo};
 
 /// A rendered project with its configuration and source map. Immutable and cheap to clone.

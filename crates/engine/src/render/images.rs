@@ -13,7 +13,8 @@ use model::{
 use rayon::prelude::*;
 use source::{AttachmentType, Fetcher, UrlRewrites};
 
-use crate::{Project, network, pool};
+use crate::render::network;
+use crate::{Project, pool};
 
 /// The type of a contract that is attached to an image.
 pub const CONTRACT_ATTACHMENT: AttachmentType = AttachmentType {

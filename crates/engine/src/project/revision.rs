@@ -6,7 +6,7 @@ use vfs::internal::{Fetch, MissingObjects, OpenError, open_commit};
 use vfs::{GitRepository, RevisionError, Tree};
 
 use crate::Error;
-use crate::checkout::Checkout;
+use crate::project::checkout::Checkout;
 
 /// Returns the files of a commit below `root`, which is a Git repository or a directory in one.
 pub fn tree(root: &Path, revision: &str, fetch: Option<Fetch>) -> Result<(Tree, Checkout), Error> {

@@ -11,7 +11,7 @@ use vfs::{Kind, Tree};
 use yaml::SourceMap;
 
 use crate::Error;
-use crate::config_file::invalid;
+use crate::project::config_file::invalid;
 
 const PARENT: &str = ".fluxlint";
 const DIRECTORY: &str = ".fluxlint/catalog";

@@ -1,5 +1,13 @@
 //! Runs the rules on a snapshot and decides whether the run fails.
 
+pub(crate) mod accepted;
+pub(crate) mod focus;
+pub(crate) mod graph;
+pub(crate) mod kyverno;
+pub(crate) mod notices;
+pub(crate) mod observations;
+pub(crate) mod validation;
+
 use std::time::SystemTime;
 
 use baseline::{Baseline, Matching, Stale};
@@ -11,7 +19,7 @@ use rayon::prelude::*;
 use source::Cancellation;
 use transition::Transition;
 
-use crate::notices::{self, UsedSuppressions};
+use self::notices::UsedSuppressions;
 use crate::{DependencyGraph, Observations, Snapshot, pool};
 
 /// Options of [`Snapshot::analyse`].
@@ -296,7 +304,7 @@ fn run_rules(
     }
     let snapshot = graph.snapshot();
     if snapshot.configs().is_rebuild_advisory {
-        crate::accepted::lower_rebuild_errors(&mut outcome.findings, linked.config);
+        accepted::lower_rebuild_errors(&mut outcome.findings, linked.config);
     }
     let compared =
         base.map(|(base, _)| snapshot.redactor_beside(base.snapshot(), base.linked().world));

@@ -10,7 +10,9 @@ use schema::Schema;
 use source::Fetcher;
 use vfs::Tree;
 
-use crate::{Error, Project, network, pool, settings};
+use crate::render::network;
+use crate::render::settings;
+use crate::{Error, Project, pool};
 
 enum Catalog<'a> {
     Directory(Tree),

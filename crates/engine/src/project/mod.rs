@@ -1,5 +1,11 @@
 //! A repository at one revision, and its configuration.
 
+pub(crate) mod catalog;
+pub(crate) mod checkout;
+pub(crate) mod config_file;
+pub(crate) mod line_endings;
+pub(crate) mod revision;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -9,13 +15,14 @@ use vfs::Tree;
 use vfs::internal::{Fetch, OpenError, ReadOptions, WorkingCopy};
 use yaml::{SourceMap, Span};
 
-use crate::checkout::Checkout;
-use crate::config_file::ConfigFile;
-use crate::configs::Configs;
+use self::checkout::Checkout;
+use self::config_file::ConfigFile;
+use crate::Error;
+use crate::analysis::kyverno::Program;
 use crate::host::Buffers;
-use crate::kyverno::Program;
-use crate::snapshot::format_location;
-use crate::{Error, revision, settings};
+use crate::render::configs::Configs;
+use crate::render::settings;
+use crate::render::snapshot::format_location;
 
 /// The repository, revision and configuration to open.
 #[derive(Clone, Debug, Default)]
@@ -361,7 +368,7 @@ impl Project {
     pub(crate) fn notices(&self) -> impl Iterator<Item = Notice> {
         let mut settings = config::internal::notices(&self.config, &self.extensions);
         if let Program::Refused(span) = self.kyverno() {
-            settings.push((crate::kyverno::REFUSED.into(), span));
+            settings.push((crate::analysis::kyverno::REFUSED.into(), span));
         }
         let settings = settings.into_iter().map(|(message, span)| Notice {
             message: message.into(),

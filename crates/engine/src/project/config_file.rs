@@ -10,7 +10,7 @@ use lint::Notice;
 use yaml::SourceMap;
 
 use crate::Error;
-use crate::checkout::{Checkout, LinkError};
+use crate::project::checkout::{Checkout, LinkError};
 
 /// Names that are probably meant for the configuration, but are not read.
 const MISTAKEN_NAMES: [&str; 4] = [

@@ -10,7 +10,8 @@ use lint::{Finding, Severity, Status};
 use model::{Component, ComponentKey, Identity, RenderedEntrypoint, State};
 use yaml::{SourceMap, Span};
 
-use crate::{Analysis, Error, Project, RenderOptions, pool, settings};
+use crate::render::settings;
+use crate::{Analysis, Error, Project, RenderOptions, pool};
 
 /// The requested files and directories that are inside clusters.
 #[derive(Default)]

@@ -9,7 +9,7 @@ use model::SourceKey;
 use vfs::{Disk, Kind, Subtree, Tree};
 use yaml::Span;
 
-use crate::network::is_url;
+use crate::render::network::is_url;
 use crate::{Error, Project, RenderCache};
 
 /// The part of a repository to render.

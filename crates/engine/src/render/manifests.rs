@@ -12,7 +12,9 @@ use model::{
 use rayon::prelude::*;
 use yaml::{FileId, Limits, Node, SourceMap, Span, Tag, Value};
 
-use crate::{Error, NetworkOptions, Packages, Project, Snapshot, network, pool, schemas};
+use crate::render::network;
+use crate::render::schemas;
+use crate::{Error, NetworkOptions, Packages, Project, Snapshot, pool};
 
 /// A file with YAML or JSON documents.
 #[derive(Clone, Debug)]

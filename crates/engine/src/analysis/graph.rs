@@ -9,8 +9,9 @@ use rayon::prelude::*;
 
 use ::validation::Validation;
 
+use crate::analysis::validation;
 use crate::analysis::{Base, Control};
-use crate::{AnalysisOptions, Snapshot, pool, validation};
+use crate::{AnalysisOptions, Snapshot, pool};
 
 struct Inputs {
     snapshot: Snapshot,
