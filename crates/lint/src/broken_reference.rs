@@ -12,6 +12,7 @@ use crate::correction::{self, Correction, Witnesses, distinct, set_beside, writt
 use crate::fix::Proposal;
 use crate::misspelt_name::{context, is_plausible, of_preexisting};
 use crate::reference_hints::is_unique;
+use crate::subject::Subject;
 use crate::values_location::{MAX_LOCATIONS, locate};
 use crate::{Change, Finding, Member, Severity, Sink, nearest, phrases};
 
@@ -114,6 +115,9 @@ fn report(
     effect: &str,
 ) {
     let target = &first.import.place;
+    let name: &str = first
+        .part
+        .map_or(target.item.namespaced_name().1, |part| &part.name);
     let mut report = sink
         .report(
             sites.iter().map(|site| site.import.component),
@@ -123,6 +127,7 @@ fn report(
         .key(first.qualifier())
         .object(first.object)
         .at(first.span)
+        .about(Subject::Value(name.into()))
         .detail(effect);
     let cause = eco_format!("{}/{}", target_key(target), first.qualifier());
     for site in sites {

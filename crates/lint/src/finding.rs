@@ -182,6 +182,8 @@ pub struct Member {
     pub(crate) former: Option<crate::former::Former>,
     /// The record of its finding's move to a changed line.
     pub(crate) placement: Option<crate::placement::Placement>,
+    /// What the location of its finding stands for, if it is the first member.
+    pub(crate) subject: Option<crate::subject::Subject>,
     /// The fixes of its finding, if it is the first member.
     pub(crate) proposals: Vec<crate::fix::Proposal>,
 }

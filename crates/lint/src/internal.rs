@@ -15,4 +15,5 @@ pub use crate::redact::{is_untyped_document, matcher, with_names_of};
 pub use crate::rules::ids::*;
 pub use crate::runner::{CheckOptions, check_ungrouped};
 pub use crate::selection::default_level;
+pub use crate::subject::{LocateValue, Subject, ValueQuery, other_locations};
 pub use crate::unfetched::{describe_unfetched, is_unfetched};

@@ -45,6 +45,7 @@ mod rules;
 mod runner;
 mod selection;
 mod sink;
+mod subject;
 mod suggest;
 mod suppression;
 mod template;

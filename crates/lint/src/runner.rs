@@ -14,6 +14,7 @@ use crate::package_problem::{self, PackageProblem};
 use crate::properties::properties;
 use crate::rules::REGISTRY;
 use crate::rules::ids::BUILD_FAILED;
+use crate::subject::{self, LocateValue};
 use crate::{
     Change, Evidence, Finding, Rule, Selection, Sink, diagnostics, failures, suppression,
     whitespace,
@@ -128,6 +129,8 @@ pub struct CheckOptions<'a> {
     /// Whether comments in fetched files suppress findings. A package's author must not be able to
     /// switch off the user's assertions and policies.
     pub trusts_remote_files: bool,
+    /// Finds the value that causes a finding about a chart's object.
+    pub locate_value: LocateValue<'a>,
 }
 
 impl<'a> CheckOptions<'a> {
@@ -143,6 +146,7 @@ impl<'a> CheckOptions<'a> {
             rules: &ALL,
             is_cancelled: &|| false,
             trusts_remote_files: true,
+            locate_value: &|_| None,
         }
     }
 
@@ -206,9 +210,17 @@ pub fn check_ungrouped(linked: &Linked<'_>, options: &CheckOptions<'_>) -> Check
     suppress(&mut findings);
     diagnostics::merge_into_causes(&mut findings, config, source_map);
     whitespace::explain(&mut findings, source_map);
-    findings
-        .par_iter_mut()
-        .for_each(|finding| crate::fix::complete(finding, source_map));
+    findings.par_iter_mut().for_each(|finding| {
+        subject::locate(finding, linked, options.locate_value);
+        crate::fix::complete(finding, source_map);
+    });
+    // A comment at the value suppresses a finding too.
+    let moved = findings
+        .iter()
+        .any(|it| crate::placement::origin(it) != it.span);
+    if moved {
+        suppress(&mut findings);
+    }
     if let Some(state) = state {
         let observed = Observed {
             state,

@@ -432,6 +432,7 @@ impl<'a> FindingBuilder<'_, 'a> {
         }
         if let Some(first) = finding.members.first_mut() {
             first.proposals = self.shared.proposals;
+            first.subject = self.shared.subject;
         }
         if self.shared.is_uncertain {
             finding.severity = finding.severity.min(Severity::Warning);

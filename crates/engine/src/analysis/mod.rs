@@ -295,6 +295,7 @@ fn run_rules(
         rules: &options.rules,
         is_cancelled: &|| control.cancellation.is_stopped(),
         trusts_remote_files: graph.snapshot().packages().file.is_none(),
+        locate_value: &|query| crate::why::locate_value(graph, query),
     };
     let mut outcome = lint::internal::check_ungrouped(linked, &check);
     if graph.snapshot().packages().file.is_some() {

@@ -229,7 +229,11 @@ fn resolve(node: &Node, rest: &str, mut path: ValuePath) -> Result<ValuePath, St
 }
 
 /// Visits the scalars below a node, with their paths.
-fn each_scalar(node: &Node, path: &mut ValuePath, visit: &mut dyn FnMut(&[EcoString], &Node)) {
+pub(super) fn each_scalar(
+    node: &Node,
+    path: &mut ValuePath,
+    visit: &mut dyn FnMut(&[EcoString], &Node),
+) {
     if node.is_scalar() {
         return visit(path, node);
     }

@@ -3,6 +3,7 @@
 //! Spans give the line that wins. Everything else is found by editing a file in memory and
 //! rendering again.
 
+mod cause;
 mod edit;
 mod field;
 mod line;
@@ -10,6 +11,7 @@ mod name;
 mod unseen;
 pub mod variables;
 
+pub(crate) use cause::locate_value;
 pub use field::{Origin, Origins, Role, Step, origins};
 pub use line::{Affected, Effects, effects};
 pub use unseen::Unseen;

@@ -198,6 +198,12 @@ impl Probe<'_> {
         self.inputs.layers(self.source_map).with_targets(key)
     }
 
+    /// Returns the values of each layer, the strongest first. Their spans may be of no file.
+    pub fn layers(&self) -> Vec<Node> {
+        let layers = self.inputs.layers(self.source_map);
+        layers.documents().cloned().collect()
+    }
+
     /// Returns for each key whether a layer sets it, in any item of the lists on its path.
     pub fn sets(&self, keys: &[&[EcoString]]) -> Vec<bool> {
         let layers = self.inputs.layers(self.source_map);

@@ -48,33 +48,15 @@ impl Probe<'_> {
     ) -> Option<(Option<TemplateLine>, Vec<ValuePath>)> {
         let template = object.template.as_ref()?.path.as_str();
         self.experiment(|experiment| {
-            let all = documents(&experiment.reads.texts, template);
-            let is_own = |node: &Node| {
-                Identity::of(node).is_some_and(|own| {
-                    (&own.kind, &own.name) == (&object.identity.kind, &object.identity.name)
-                })
-            };
-            let document = all.iter().position(is_own)?;
-            let (_, node) = field_at(&all[document], field)?;
-            let current = |texts: &Texts| {
-                let changed = documents(texts, template);
-                // Another item at the same position is not the same field.
-                let lengths = |all: &[Node]| {
-                    let node = |len| field_at(all.get(document)?, &field[..len]);
-                    let lists = (0..field.len()).map(|len| node(len).map(|it| it.1.items().len()));
-                    (all.len(), Vec::from_iter(lists))
-                };
-                let node = field_at(changed.get(document)?, field)?.1;
-                node.text()
-                    .filter(|_| lengths(&changed) == lengths(&all))
-                    .cloned()
-            };
-            let keys = experiment.deciding_keys(field.last()?, node.text()?, current);
-            Some((
-                self.line(experiment, template, node.span.start as usize),
-                keys,
-            ))
+            let (offset, keys) = experiment.trace(object, field)?;
+            Some((self.line(experiment, template, offset), keys))
         })
+    }
+
+    /// Like [`Probe::trace`], without the line.
+    pub fn deciding_values(&self, object: &Object, field: &[EcoString]) -> Vec<ValuePath> {
+        let traced = self.experiment(|experiment| experiment.trace(object, field));
+        traced.map(|(_, keys)| keys).unwrap_or_default()
     }
 
     fn line(
@@ -149,6 +131,34 @@ impl Probe<'_> {
 }
 
 impl Experiment<'_> {
+    /// Returns the offset of a field in the output of its template, and the values that change it.
+    fn trace(&self, object: &Object, field: &[EcoString]) -> Option<(usize, Vec<ValuePath>)> {
+        let template = object.template.as_ref()?.path.as_str();
+        let all = documents(&self.reads.texts, template);
+        let is_own = |node: &Node| {
+            Identity::of(node).is_some_and(|own| {
+                (&own.kind, &own.name) == (&object.identity.kind, &object.identity.name)
+            })
+        };
+        let document = all.iter().position(is_own)?;
+        let (_, node) = field_at(&all[document], field)?;
+        let current = |texts: &Texts| {
+            let changed = documents(texts, template);
+            // Another item at the same position is not the same field.
+            let lengths = |all: &[Node]| {
+                let node = |len| field_at(all.get(document)?, &field[..len]);
+                let lists = (0..field.len()).map(|len| node(len).map(|it| it.1.items().len()));
+                (all.len(), Vec::from_iter(lists))
+            };
+            let node = field_at(changed.get(document)?, field)?.1;
+            node.text()
+                .filter(|_| lengths(&changed) == lengths(&all))
+                .cloned()
+        };
+        let keys = self.deciding_keys(field.last()?, node.text()?, current);
+        Some((node.span.start as usize, keys))
+    }
+
     /// Returns the values whose text is in a field, and with which `current` finds another text there.
     fn deciding_keys(
         &self,

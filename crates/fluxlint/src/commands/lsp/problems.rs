@@ -126,11 +126,8 @@ impl Locator<'_> {
 
     /// Returns one problem for each location of the finding with the given index.
     pub fn expand(&self, graph: &DependencyGraph, finding: &Finding, index: usize) -> Vec<Problem> {
-        let others = finding
-            .members
-            .iter()
-            .filter(|member| member.span != finding.span);
-        let others = Vec::from_iter(others.filter_map(|member| self.site(member.span?)));
+        let others = lint::internal::other_locations(finding);
+        let others = Vec::from_iter(others.filter_map(|span| self.site(span)));
         let finding = resolved::Finding::new(finding, self.snapshot.source_map(), &|_| None);
         let problem = |message: &str,
                        location: Option<&Location>,

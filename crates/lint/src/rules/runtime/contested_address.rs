@@ -1,12 +1,14 @@
 //! FL-R022: two Services request the same address or node port.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
 use catalog::runtime::{ADDRESS_POOLS, requested_addresses, sharing_key};
 use ecow::{EcoString, eco_format};
 use link::{Deployed, Linked};
 use yaml::{Node, Span};
 
+use crate::subject::Subject;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -30,6 +32,8 @@ enum Sharing {
 
 struct Claim<'a> {
     service: Deployed<'a>,
+    /// The address or port as the Service has it.
+    value: EcoString,
     span: Span,
     sharing: Sharing,
 }
@@ -54,12 +58,15 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
 fn claims<'a>(linked: &Linked<'_>, service: Deployed<'a>) -> BTreeMap<EcoString, Claim<'a>> {
     let mut claims = BTreeMap::new();
-    let mut add = |address, span, sharing| {
-        claims.entry(address).or_insert(Claim {
-            service,
-            span,
-            sharing,
-        });
+    let mut add = |noun: &str, value: &dyn Display, span, sharing| {
+        claims
+            .entry(eco_format!("{noun} {value}"))
+            .or_insert(Claim {
+                service,
+                value: eco_format!("{value}"),
+                span,
+                sharing,
+            });
     };
     for value in service
         .field(&["spec", "clusterIP"])
@@ -67,11 +74,7 @@ fn claims<'a>(linked: &Linked<'_>, service: Deployed<'a>) -> BTreeMap<EcoString,
         .chain(service.items(&["spec", "clusterIPs"]))
     {
         if let Some(Ok(address)) = value.as_str().map(str::parse::<std::net::IpAddr>) {
-            add(
-                eco_format!("cluster IP {address}"),
-                value.span,
-                Sharing::Never,
-            );
+            add("cluster IP", &address, value.span, Sharing::Never);
         }
     }
     let service_type = service.string(&["spec", "type"]);
@@ -82,7 +85,7 @@ fn claims<'a>(linked: &Linked<'_>, service: Deployed<'a>) -> BTreeMap<EcoString,
             .filter_map(|port| port.get("nodePort"));
         for value in ports.chain(service.field(&["spec", "healthCheckNodePort"])) {
             if let Some(port @ 1..) = value.as_i64() {
-                add(eco_format!("node port {port}"), value.span, Sharing::Never);
+                add("node port", &port, value.span, Sharing::Never);
             }
         }
     }
@@ -98,7 +101,8 @@ fn claims<'a>(linked: &Linked<'_>, service: Deployed<'a>) -> BTreeMap<EcoString,
                 Sharing::DistinctPorts
             };
             add(
-                eco_format!("load balancer address {}", request.address),
+                "load balancer address",
+                &request.address,
                 request.span,
                 sharing,
             );
@@ -158,6 +162,7 @@ fn report(address: &str, second: &Claim<'_>, first: &Claim<'_>, help: &str, sink
         .severity(severity)
         .evidence(evidence)
         .at(second.span)
+        .about(Subject::Part(second.value.clone()))
         .detail_of("the other request", first.span, other.owner())
         .detail(note)
         .help(help)

@@ -6,6 +6,7 @@ use link::{Deployed, Linked, apply_policy, is_hook, items_at};
 use yaml::Node;
 
 use crate::package_advice::PackageAdvice;
+use crate::subject::Subject;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -103,6 +104,7 @@ fn report(target: Deployed<'_>, path: &str, writer: &str, severity: Severity, si
     .key(path)
     .severity(severity)
     .at(value.span)
+    .about(Subject::Field(path.into()))
     .detail(eco_format!(
         "each {occasion} resets the field, and the controller then changes it again"
     ))

@@ -8,6 +8,7 @@ use link::{Deployed, Linked, is_literal, items_at};
 use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
 
+use crate::subject::Subject;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -234,6 +235,7 @@ fn report(
         .severity(severity)
         .evidence(evidence)
         .at(second.span)
+        .about(Subject::Value(requests.host.into()))
         .detail_of("the other claim", first.span, other.owner())
         .detail(note)
         .help("change the host or path of one, or remove it")

@@ -9,6 +9,7 @@ use crate::fix::Proposal;
 use crate::misspelt_name::context;
 use crate::package_advice::{ADD_DEPENDENCY, PackageAdvice};
 use crate::reference_hints::is_unique;
+use crate::subject::Subject;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, dependency, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -63,6 +64,11 @@ fn may_resolve(linked: &Linked<'_>, found: &AddressUse<'_>) -> bool {
         || linked.may_have_unrendered_workloads(cluster, namespace)
 }
 
+fn subject(found: &AddressUse<'_>) -> Subject {
+    let (name, namespace) = (found.address.name, found.address.namespace);
+    Subject::Part(eco_format!("{name}.{namespace}.svc"))
+}
+
 fn report_missing(
     linked: &Linked<'_>,
     found: &AddressUse<'_>,
@@ -112,6 +118,7 @@ fn report_missing(
         .object(client.identity())
         .severity(Severity::Warning)
         .at(found.span)
+        .about(subject(found))
         .help("correct or remove the address, or add the Service")
         .correct(correction, spans)
         .done();
@@ -138,6 +145,7 @@ fn report_unordered(
         .key(service.identity())
         .object(found.client.identity())
         .at(found.span)
+        .about(subject(found))
         .help(eco_format!(
             "if its pods cannot start without the Service, {}",
             dependency::help(linked, &edge)
