@@ -205,11 +205,7 @@ impl<'a> Secrets<'a> {
                 is_reached = is_reached || is_known && (is_secret || self.is_derived(it));
             });
         }
-        match self
-            .graph
-            .snapshot()
-            .probe(release.entrypoint(), release.id)
-        {
+        match engine::internal::probe(self.graph.snapshot(), release.entrypoint(), release.id) {
             Some(probe) if is_reached && !release.component.objects().is_empty() => {
                 probe.derived(&|settings, text| self.is_value(release, settings, text))
             }

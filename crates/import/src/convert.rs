@@ -1,15 +1,15 @@
 //! The steps of an import.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use ecow::EcoString;
 use engine::{Error, Project, RenderOptions};
-use packagespec::{Diagnostic, has_errors};
-use yaml::{Node, Span};
+use packagespec::has_errors;
+use yaml::Span;
 
-use spelling::Speller;
-use variables::Settings;
+use crate::spelling::Speller;
+use crate::variables::Settings;
+use crate::{Importer, source};
 
 /// The input and the destination of an import.
 pub struct ImportOptions<'a> {
@@ -41,50 +41,6 @@ pub struct Imported {
     pub messages: Vec<String>,
     /// Whether the package differs from its source.
     pub differs: bool,
-}
-
-/// An entry of `resources`.
-struct Resource {
-    id: String,
-    kind: EcoString,
-    name: EcoString,
-    /// The name that the ID is derived from, which has no secret part.
-    public_name: EcoString,
-    /// The key of the body: `template`, `chart` or `secretRef`.
-    field: &'static str,
-    body: Node,
-    /// The objects that it replaces, as the source renders them.
-    objects: Vec<Arc<model::Object>>,
-    requires: Vec<String>,
-    /// Its location in the source.
-    span: Span,
-}
-
-/// The state of an import.
-struct Importer<'a> {
-    project: &'a Project,
-    options: &'a ImportOptions<'a>,
-    source: &'a source::Source,
-    namespace: EcoString,
-    is_namespace_secret: bool,
-    other_namespaces: BTreeSet<EcoString>,
-    speller: Speller<'a>,
-    secret_variables: BTreeSet<EcoString>,
-    /// The rendered names that contain the value of a secret variable.
-    secret_names: BTreeSet<EcoString>,
-    settings: Settings,
-    resources: Vec<Resource>,
-    diagnostics: Vec<Diagnostic>,
-}
-
-impl Importer<'_> {
-    fn note(&mut self, code: &'static str, span: Span, message: String) {
-        self.diagnostics.push(Diagnostic::info(code, span, message));
-    }
-
-    fn warn(&mut self, code: &'static str, span: Span, message: String, help: &str) {
-        (self.diagnostics).push(Diagnostic::warning(code, span, message).with_help(help));
-    }
 }
 
 /// Converts a file or directory to a package, and compares what both render.
@@ -146,37 +102,4 @@ pub fn import(project: &Project, options: &ImportOptions<'_>) -> Result<Imported
         messages,
         differs: !proof.compiles || source.is_incomplete || has_errors(&importer.diagnostics),
     })
-}
-
-/// Calls `visit` with each scalar value and the key of the nearest mapping entry. For the `value`
-/// of a `{name, value}` pair, that is the name.
-fn each_value(node: &mut Node, key: &str, visit: &mut impl FnMut(&str, &mut Node)) {
-    let name = node.get("name").and_then(Node::text).cloned();
-    match &mut node.value {
-        yaml::Value::Scalar(_) => visit(key, node),
-        yaml::Value::Sequence(items) => {
-            for item in items.make_mut() {
-                each_value(item, key, visit);
-            }
-        }
-        yaml::Value::Mapping(entries) => {
-            for entry in entries.make_mut() {
-                let key = entry.key.as_str().unwrap_or_default();
-                let key = name.as_deref().filter(|_| key == "value").unwrap_or(key);
-                each_value(&mut entry.value, key, visit);
-            }
-        }
-    }
-}
-
-/// Replaces a node with a string, and keeps its comments and span.
-fn set_text(node: &mut Node, text: impl Into<EcoString>) {
-    let comments = std::mem::take(&mut node.comments);
-    *node = Node::string(text).at(node.span);
-    node.comments = comments;
-}
-
-/// Describes an object in a message.
-fn describe(object: &model::Object) -> String {
-    format!("{} `{}`", object.identity.kind, object.identity.name)
 }

@@ -88,11 +88,9 @@ pub(crate) fn read(project: &Project, options: &ImportOptions<'_>) -> Result<Sou
         // Only the settings of Kustomizations matter, so no chart is loaded.
         project.config_mut().sources.mirrors.clear();
     }
-    let render = RenderOptions {
-        cache: None,
-        network: options.render.network.clone().filter(|_| needs_flux),
-        ..options.render.clone()
-    };
+    let mut render = options.render.clone();
+    render.cache = None;
+    render.network.take_if(|_| !needs_flux);
     let in_flux = match (!options.substitutes).then(|| project.render(&render)) {
         Some(Ok(snapshot)) => in_entrypoint(&snapshot, &local, &source_map, options.path),
         Some(Err(error)) if !render.entrypoints.is_empty() => return Err(error),

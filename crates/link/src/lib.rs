@@ -30,7 +30,8 @@ pub use build::exports::Exports;
 pub use build::inventory::{Autoscaler, service_selector};
 pub use build::linked::Linked;
 pub use build::preexisting::Preexisting;
-pub use build::resolve::{Providers, Target};
+pub use build::providers::Providers;
+pub use build::resolve::Target;
 pub use catalog::{Keys, Part, Usage};
 pub use compat::*;
 #[doc(inline)]

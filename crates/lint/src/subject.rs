@@ -17,7 +17,7 @@ pub enum Subject {
     Field(EcoString),
     /// A scalar with this text.
     Value(EcoString),
-    /// A scalar that contains this text.
+    /// A scalar that contains this name or address.
     Part(EcoString),
 }
 

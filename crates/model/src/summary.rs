@@ -30,8 +30,8 @@ pub struct Summaries {
 }
 
 struct Derived {
-    /// Keeps another value from taking the address.
-    _source: Box<dyn Any + Send + Sync>,
+    /// Whether the value still exists. Its weak reference keeps another from taking the address.
+    has_source: Box<dyn Fn() -> bool + Send + Sync>,
     result: Part,
     lease: Lease,
 }
@@ -86,8 +86,9 @@ impl Summaries {
             return result;
         }
         let result = Arc::new(derive());
+        let source = Arc::downgrade(value);
         let derived = Derived {
-            _source: Box::new(value.clone()),
+            has_source: Box::new(move || source.strong_count() > 0),
             result: result.clone(),
             lease: Lease::default(),
         };
@@ -98,7 +99,8 @@ impl Summaries {
     /// Frees the entries whose [`Lease`] ends.
     pub fn evict(&self, extension: u8) {
         lock(&self.builds).retain(|_, (_, lease)| lease.survives(extension));
-        lock(&self.shared).retain(|_, derived| derived.lease.survives(extension));
+        lock(&self.shared)
+            .retain(|_, derived| (derived.has_source)() && derived.lease.survives(extension));
     }
 
     /// Returns the number of entries.

@@ -1,6 +1,6 @@
 //! Validates, orders and hashes nodes.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 
 use schedule::internal::{Ties, topological_order};
 use serde_json::Value;

@@ -13,6 +13,7 @@ const BUILD_ID_NOTE: &[u8] = b"\x03\0\0\0GNU\0";
 
 pub(crate) struct DiskStore {
     directory: BuildDirectory,
+    records: BuildDirectory,
     program: Vec<u8>,
 }
 
@@ -24,20 +25,21 @@ impl DiskStore {
         let program = running.or_else(|_| File::open(std::env::current_exe()?));
         Some(DiskStore {
             directory: BuildDirectory::new(cache_directory, max_bytes),
+            records: BuildDirectory::of_records(cache_directory, max_bytes),
             program: identify(program.ok()?)?,
         })
     }
 
     /// Returns the record of an entrypoint's valid objects; empty if there is none.
     pub fn read_proofs(&self, entrypoint: &str) -> Vec<u8> {
-        let stored = self.directory.read(&self.proofs_key(entrypoint));
+        let stored = self.records.read(&self.proofs_key(entrypoint));
         stored.unwrap_or_default()
     }
 
     pub fn write_proofs(&self, entrypoint: &str, proofs: &[u8]) {
         // A read-only or full disk must not affect the run.
-        if let Ok(1) = self.directory.reserve([proofs.len()].into_iter()) {
-            let _ = self.directory.write(&self.proofs_key(entrypoint), proofs);
+        if let Ok(1) = self.records.reserve([proofs.len()].into_iter()) {
+            let _ = self.records.write(&self.proofs_key(entrypoint), proofs);
         }
     }
 

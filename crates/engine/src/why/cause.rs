@@ -5,10 +5,11 @@ use std::sync::{Mutex, PoisonError};
 
 use ecow::EcoString;
 use flux::internal::{Layer, Probe};
+use lint::SecretMask;
 use lint::internal::{Subject, ValueQuery};
 use model::internal::ValuePath;
 use model::{Identity, Object};
-use yaml::Span;
+use yaml::{SourceMap, Span};
 
 use super::field::each_scalar;
 use crate::DependencyGraph;
@@ -39,21 +40,22 @@ pub(crate) fn locate_value(graph: &DependencyGraph, query: &ValueQuery<'_>) -> O
         });
     }
     let locate = |key: &ValuePath| {
-        winning_line(probe, key).filter(|span| snapshot.source_map().resolve(*span).is_some())
+        winning_line(probe, key).filter(|span| is_shown(*span, snapshot.source_map()))
     };
-    let mut quoting = Vec::new();
+    // Rendering again is slow, and needless if only one value has a text that is no mere word.
     if let Subject::Value(text) | Subject::Part(text) = query.subject
         && text.len() >= DISTINCTIVE
+        && !text.chars().all(char::is_alphabetic)
     {
-        quoting.extend(
-            written
-                .iter()
-                .filter(|(path, own)| matches(query.subject, path, own)),
-        );
+        let quoting = written
+            .iter()
+            .filter(|(path, own)| matches(query.subject, path, own));
+        if let [(key, _)] = Vec::from_iter(quoting)[..] {
+            return locate(key);
+        }
     }
-    // Rendering again is slow, and only tells the values with the same text apart.
-    if quoting.len() == 1 || !query.may_render {
-        return quoting.iter().find_map(|(key, _)| locate(key));
+    if !query.may_render {
+        return None;
     }
     let summary = link::internal::summaries(graph.linked()).get(query.component)?;
     let traces = summary.part(|_| Traces::default());
@@ -93,7 +95,7 @@ fn fields<'a>(query: &ValueQuery<'a>) -> Vec<(&'a Object, ValuePath, EcoString)>
 fn matches(subject: &Subject, path: &[EcoString], text: &str) -> bool {
     match subject {
         Subject::Value(value) => !value.is_empty() && value == text,
-        Subject::Part(part) => text.contains(part.as_str()),
+        Subject::Part(part) => has_name(text, part),
         Subject::Field(field) => {
             let steps = path.iter().map(|step| {
                 if step.starts_with('[') {
@@ -105,6 +107,31 @@ fn matches(subject: &Subject, path: &[EcoString], text: &str) -> bool {
             steps.eq(field.split('.'))
         }
     }
+}
+
+/// Whether a text has a name or an address, and not only a longer one that ends or starts with it.
+fn has_name(text: &str, name: &str) -> bool {
+    let continues = |it: char| it.is_alphanumeric() || it == '-';
+    text.match_indices(name).any(|(at, _)| {
+        !text[..at].ends_with(|it| continues(it) || it == '.')
+            && !text[at + name.len()..].starts_with(continues)
+    })
+}
+
+/// Whether reports show the line of a span. At a masked one, the finding's names would be masked too.
+fn is_shown(span: Span, source_map: &SourceMap) -> bool {
+    struct Mask(SecretMask);
+
+    let is_clear = || {
+        let location = source_map.location(span)?;
+        let file = source_map.get(location.span.file)?;
+        let mask = yaml::internal::derived(&file, || Mask(SecretMask::new(&file.name, &file.text)));
+        let (_, hidden) = mask
+            .0
+            .apply(location.line as usize - 1, file.line(location.line)?);
+        Some(hidden.is_none())
+    };
+    is_clear() == Some(true)
 }
 
 /// Whether a value can be the whole text of a field, or a part of it.

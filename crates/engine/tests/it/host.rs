@@ -429,3 +429,29 @@ fn a_selected_rule_has_the_findings_of_a_full_run() {
         assert_eq!(Vec::from_iter(only.findings()), Vec::from_iter(expected));
     }
 }
+
+#[test]
+fn an_edit_reads_only_the_objects_of_its_builds() {
+    const UNRELATED: usize = 300;
+    let directory = repository();
+    let map = |at| {
+        format!(
+            "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {{name: c{at}, namespace: shop}}\n"
+        )
+    };
+    directory.write("base/many.yaml", String::from_iter((0..UNRELATED).map(map)));
+    let mut host = host(&directory);
+    let mut objects_read = |text: String| {
+        host.set_buffer("apps/release.yaml", bytes(&text));
+        analyse(&mut host).unwrap();
+        engine::internal::objects_read(host.options().cache.as_ref().unwrap())
+    };
+    let first = objects_read(RELEASE.into());
+    assert!(first > UNRELATED, "{first}");
+    let after_value = objects_read(RELEASE.replace("n1", "n2"));
+    let after_comment = objects_read(format!("# note\n{RELEASE}"));
+    assert!(
+        after_comment - first < UNRELATED,
+        "{first}, {after_value}, {after_comment}"
+    );
+}

@@ -379,3 +379,51 @@ fn the_repository_cannot_choose_the_build_cache() {
     assert!(!fixture.repo.join("own/builds-v1").exists());
     assert_eq!(fixture.entries().len(), ENTRIES);
 }
+
+#[test]
+fn a_stored_valid_object_is_checked_against_a_changed_crd() {
+    let crd = "apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: things.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {kind: Thing, plural: things}
+  versions:
+    - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, properties: {size: {type: integer}}}}}
+";
+    let fixture = Fixture::new();
+    fixture.repo.write("cluster/crd.yaml", crd);
+    let thing = "{apiVersion: example.com/v1, kind: Thing, metadata: {name: one}, size: 1}";
+    fixture.repo.write("web/templates/thing.yaml", thing);
+    for _ in 0..2 {
+        assert!(!fixture.run(&["check"]).contains("FL-V001"));
+    }
+    fixture.toggle(("cluster/crd.yaml", "integer", "boolean"));
+    assert!(fixture.run(&["check"]).contains("FL-V001"));
+}
+
+#[test]
+fn a_warm_review_compares_the_secrets_of_charts() {
+    let edits = [
+        ("apps/web.yaml", "interval: 1m", "interval: 2m"),
+        ("apps/login.yaml", "interval: 1m", "interval: 2m"),
+        ("login/values.yaml", CANARY, "other-horse"),
+        READ_SECRET,
+    ];
+    for edit in edits {
+        let fixture = Fixture::new();
+        fixture.repo.commit();
+        fixture.report(&[]);
+        fixture.toggle(edit);
+        let review = ["review", "-v", "--base", "HEAD"];
+        let uncached = fixture.run(&[&review[..], &["--no-cache"]].concat());
+        for _ in 0..2 {
+            assert_eq!(fixture.run(&review), uncached, "{edit:?}");
+        }
+        let stored = String::from_utf8_lossy(&fixture.contents().concat()).into_owned();
+        for value in [CANARY, "other-horse"] {
+            assert!(!stored.contains(value) && !stored.contains(&STANDARD.encode(value)));
+        }
+    }
+}

@@ -16,6 +16,7 @@ mod build_cache;
 mod build_output;
 mod capabilities;
 mod catalog;
+mod chart_values;
 mod check;
 #[cfg(unix)]
 mod checkouts;

@@ -8,7 +8,7 @@ use schedule::{Firing, Graph, Link, Need, NeedId};
 use crate::build::delay::Attempts;
 use crate::build::events::{self, GraphOptions};
 use crate::build::linked::Linked;
-use crate::build::resolve::Providers;
+use crate::build::providers::Providers;
 use crate::types::{
     Break, Cause, ClusterResourceRef, Deadlock, EdgeKind, Event, Import, Phase, Reason,
 };

@@ -13,7 +13,7 @@ use yaml::Span;
 use crate::build::delay::{self, Attempts};
 use crate::build::linked::Linked;
 use crate::build::order::Order;
-use crate::build::resolve::Providers;
+use crate::build::providers::Providers;
 use crate::build::waits::{
     suspended_sources, waits_for_reconciliation, waits_for_source, waits_span,
 };

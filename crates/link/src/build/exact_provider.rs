@@ -7,7 +7,7 @@ use yaml::Span;
 
 use crate::build::component_index::{Topic, content};
 use crate::build::linked::Linked;
-use crate::build::resolve::Providers;
+use crate::build::providers::Providers;
 use crate::types::{
     AssumptionBasis, Cause, EvidenceLocation, Import, Need, Phase, ProducedBy, ProviderEvidence,
     ResourceRef,

@@ -18,7 +18,7 @@ use crate::build::controllers::Controllers;
 use crate::build::effects::BuildEffects;
 use crate::build::exports::Exports;
 use crate::build::preexisting::Preexisting;
-use crate::build::resolve::Resolution;
+use crate::build::providers::Resolution;
 use crate::build::search_index::SearchIndex;
 use crate::types::contract::BoundContract;
 use crate::types::{

@@ -29,6 +29,7 @@ pub(crate) mod order;
 pub(crate) mod permitted;
 pub(crate) mod platform;
 pub(crate) mod preexisting;
+pub(crate) mod providers;
 pub(crate) mod quota;
 pub(crate) mod rbac;
 pub(crate) mod readiness;

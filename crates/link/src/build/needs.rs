@@ -15,7 +15,7 @@ use crate::build::base::{History, InBase};
 use crate::build::component_index::Topic;
 use crate::build::linked::Linked;
 use crate::build::permitted::Names;
-use crate::build::resolve::Providers;
+use crate::build::providers::Providers;
 use crate::build::suspects::is_one_edit;
 use crate::types::{
     Assumption, AssumptionBasis, Cause, ClusterResourceRef, Doubt, EdgeKind, Gap, Guess, Import,

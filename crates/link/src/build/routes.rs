@@ -7,7 +7,7 @@ use model::{Identity, Object};
 use yaml::Node;
 
 use crate::build::linked::Linked;
-use crate::build::resolve::Providers;
+use crate::build::providers::Providers;
 use crate::types::{
     ClusterResourceRef, Declared, Defect, Export, Import, ProducedBy, ResourceRef, is_undecided,
     resource,

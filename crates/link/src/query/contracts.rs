@@ -4,7 +4,7 @@ use rustc_hash::FxHashMap;
 
 use crate::build::linked::Linked;
 use crate::build::order::Order;
-use crate::build::resolve::Providers;
+use crate::build::providers::Providers;
 use crate::types::contract::{BoundContract, ContractItem};
 use crate::types::{Cause, Event, Import, Phase};
 

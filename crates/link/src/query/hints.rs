@@ -8,7 +8,7 @@ use yaml::{Node, Span};
 
 use crate::build::component_index::prefixes;
 use crate::build::linked::Linked;
-use crate::build::resolve::Providers;
+use crate::build::providers::Providers;
 use crate::types::{Cause, ClusterResourceRef, Hint, HintTarget, ResourceRef, apply_policy};
 
 /// Maximum depth of the search for references.

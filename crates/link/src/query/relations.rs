@@ -5,7 +5,8 @@ use schedule::Precedence;
 use schedule::internal::reachable;
 
 use crate::build::linked::Linked;
-use crate::build::resolve::{Providers, Target};
+use crate::build::providers::Providers;
+use crate::build::resolve::Target;
 use crate::types::{Cause, Deadlock, Import};
 
 impl Linked<'_> {

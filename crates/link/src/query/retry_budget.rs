@@ -13,7 +13,7 @@ use yaml::Span;
 
 use crate::build::fail_fast::{PROGRESS_DEADLINE, progress_deadline};
 use crate::build::linked::Linked;
-use crate::build::resolve::Providers;
+use crate::build::providers::Providers;
 use crate::types::{
     Cause, ClusterResourceRef, Event, Import, Phase, Reason, ResourceRef, is_early, is_hook,
     is_late,

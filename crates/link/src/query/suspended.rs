@@ -5,7 +5,8 @@ use model::Component;
 use yaml::Span;
 
 use crate::build::linked::Linked;
-use crate::build::resolve::{Providers, Target};
+use crate::build::providers::Providers;
+use crate::build::resolve::Target;
 use crate::build::waits::{suspended_sources, waits_for_source, waits_span};
 use crate::types::{Cause, field_span};
 

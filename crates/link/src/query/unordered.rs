@@ -4,7 +4,7 @@ use schedule::Delay;
 
 use crate::build::linked::Linked;
 use crate::build::order::Order;
-use crate::build::resolve::Providers;
+use crate::build::providers::Providers;
 use crate::types::{Cause, Event, Phase, Strength};
 
 /// An import that is not ordered after its producer. Flux fails and retries until it exists.

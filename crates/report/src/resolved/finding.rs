@@ -75,6 +75,13 @@ pub(crate) struct Fix {
     pub text: String,
 }
 
+impl Fix {
+    /// Whether two edits overlap or touch.
+    pub fn meets(&self, other: &Fix) -> bool {
+        self.file == other.file && self.start <= other.end && other.start <= self.end
+    }
+}
+
 /// One occurrence of a problem.
 #[derive(Clone)]
 pub struct Member {

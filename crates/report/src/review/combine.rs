@@ -104,6 +104,14 @@ fn findings(parts: &[Part]) -> Vec<Item> {
         if other.rule == first.rule {
             unite(&mut first.objects, other.objects);
             unite(&mut first.entrypoints, other.entrypoints);
+            // Edits that meet were derived without each other, or are those of another cluster.
+            if !other
+                .fix
+                .iter()
+                .any(|new| first.fix.iter().any(|old| old.meets(new)))
+            {
+                first.fix.extend(other.fix);
+            }
         }
         unite(&mut first.components, other.components);
     });

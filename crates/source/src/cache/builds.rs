@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! <directory>/builds-v1/<hex>    an entry and its checksum, named by the digest of its key
+//! <directory>/builds-v1/<hex>00  the same for a record about builds, which is not counted as one
 //! <directory>/builds-v1/.size    an upper bound of the total size, in bytes
 //! ```
 //!
@@ -18,6 +19,10 @@ use super::collect::{CacheFile, files, touch};
 use super::{Cache, Digest};
 
 const LAYOUT: &str = "builds-v1";
+/// The end of a record's name. Earlier releases remove such a file like any other entry.
+const RECORD_SUFFIX: &str = "00";
+/// The number of digits in a build's name.
+const NAME_LEN: usize = 64;
 const CHECKSUM_LEN: usize = 32;
 /// The space that a file occupies is a multiple of this.
 const BLOCK_SIZE: u64 = 4096;
@@ -34,7 +39,9 @@ pub struct BuildUsage {
 
 impl BuildUsage {
     fn add(&mut self, file: &CacheFile) {
-        self.entries += 1;
+        let name = file.path.file_name().unwrap_or_default();
+        let is_record = name.len() == NAME_LEN + RECORD_SUFFIX.len();
+        self.entries += usize::from(!is_record);
         self.bytes += file.bytes.next_multiple_of(BLOCK_SIZE);
     }
 }
@@ -45,6 +52,7 @@ pub struct BuildDirectory {
     cache: Cache,
     path: PathBuf,
     max_bytes: u64,
+    suffix: &'static str,
 }
 
 impl BuildDirectory {
@@ -54,6 +62,16 @@ impl BuildDirectory {
             cache: Cache::new(cache_directory),
             path: cache_directory.join(LAYOUT),
             max_bytes,
+            suffix: "",
+        }
+    }
+
+    /// Opens the records about builds. They share the directory and its limit with the builds.
+    #[doc(hidden)]
+    pub fn of_records(cache_directory: &Path, max_bytes: u64) -> Self {
+        BuildDirectory {
+            suffix: RECORD_SUFFIX,
+            ..Self::new(cache_directory, max_bytes)
         }
     }
 
@@ -192,7 +210,8 @@ impl BuildDirectory {
     }
 
     fn entry_path(&self, key: &[u8]) -> PathBuf {
-        self.path.join(Digest::of(key).hex())
+        self.path
+            .join(format!("{}{}", Digest::of(key).hex(), self.suffix))
     }
 }
 

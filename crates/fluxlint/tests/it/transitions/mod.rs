@@ -13,6 +13,7 @@ mod repairs;
 mod reports;
 mod review;
 mod review_base;
+mod review_fixes;
 mod review_formats;
 mod updates;
 

@@ -3,8 +3,8 @@
 use super::review::removal;
 use super::*;
 
-const FORMATS: [&str; 7] = [
-    "text", "markdown", "json", "github", "gitlab", "sarif", "html",
+const FORMATS: [&str; 8] = [
+    "text", "markdown", "json", "github", "gitlab", "sarif", "html", "junit",
 ];
 
 /// Three clusters share an application, and two of them another with a claim.
@@ -217,5 +217,28 @@ fn merge_refuses_a_missing_shard_and_an_object_that_no_shard_knows() {
     ] {
         let (status, text) = finish(fluxlint(&["merge"]).args(files));
         assert!(status == 2 && text.contains(error), "{text}");
+    }
+}
+
+#[test]
+fn junit_has_a_failure_exactly_if_the_review_fails() {
+    let unproven = repository(&[from_artifact("shop", "«v1|v2»", "./")]);
+    for (repo, flags, status, part) in [
+        (&removal(), &[][..], 1, "<failure type=\"FL-D013\""),
+        (
+            &removal(),
+            &["--accept", "*/default/docs"],
+            0,
+            "removed: 4 objects",
+        ),
+        (&unproven, &[], 1, "<failure type=\"not-proven\""),
+        (&unproven, &["--allow-unproven"], 0, "<skipped "),
+    ] {
+        let (actual, text) = review(repo, &[&["--format", "junit"], flags].concat());
+        let passes = text.contains("failures=\"0\"");
+        assert!(
+            actual == status && passes == (status == 0) && text.contains(part),
+            "{text}"
+        );
     }
 }
