@@ -15,7 +15,7 @@ pub use crate::fix::{
 pub use crate::pool::{install, on_own_threads};
 use crate::project::checkout::Checkout;
 pub use crate::project::line_endings::restore_line_endings;
-pub use crate::project::root_around;
+pub use crate::project::{is_root, root_around};
 pub use crate::render::manifests::{read as decode_manifest, skipped_files};
 pub use crate::render::network::defer_downloads;
 pub use crate::render::snapshot::format_location;

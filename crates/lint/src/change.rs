@@ -43,7 +43,9 @@ impl<'a> Change<'a> {
             head: head.world,
             transition,
         };
-        let mut diagnostics = validation::check_updates(compared, head.config);
+        let summaries = [base, head].map(link::internal::summaries);
+        let mut diagnostics =
+            validation::internal::check_summarised_updates(compared, head.config, summaries);
         let known: FxHashSet<_> = head
             .validation
             .diagnostics

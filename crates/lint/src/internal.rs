@@ -2,7 +2,10 @@
 
 pub use crate::comment::commented_rules;
 pub use crate::deadlock::anchors as plan_anchors;
-pub use crate::fix::{Editors, Fixability, Proposal, proposals, resolve as resolve_edit};
+pub use crate::fix::{
+    Editors, Fixability, Proposal, complete_redacted as complete_fixes, proposals,
+    resolve as resolve_edit,
+};
 pub use crate::former::{FirstError, Former, former, with_former_root};
 pub use crate::grouping::group_all;
 pub use crate::key::{hashable, hashable_source};

@@ -131,6 +131,8 @@ pub struct CheckOptions<'a> {
     pub trusts_remote_files: bool,
     /// Finds the value that causes a finding about a chart's object.
     pub locate_value: LocateValue<'a>,
+    /// Whether to translate the proposed fixes to [`Finding::fix`].
+    pub derives_fixes: bool,
 }
 
 impl<'a> CheckOptions<'a> {
@@ -147,6 +149,7 @@ impl<'a> CheckOptions<'a> {
             is_cancelled: &|| false,
             trusts_remote_files: true,
             locate_value: &|_| None,
+            derives_fixes: true,
         }
     }
 
@@ -212,7 +215,10 @@ pub fn check_ungrouped(linked: &Linked<'_>, options: &CheckOptions<'_>) -> Check
     whitespace::explain(&mut findings, source_map);
     findings.par_iter_mut().for_each(|finding| {
         subject::locate(finding, linked, options.locate_value);
-        crate::fix::complete(finding, source_map);
+        crate::fix::drop_unsuitable(finding);
+        if options.derives_fixes {
+            crate::fix::complete(finding, source_map);
+        }
     });
     // A comment at the value suppresses a finding too.
     let moved = findings

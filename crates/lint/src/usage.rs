@@ -1,11 +1,19 @@
 //! Determines whether a component uses what one of its dependencies provides.
 
+use std::slice;
+use std::sync::Arc;
+
+use ecow::EcoString;
 use link::{Cause, Linked, Target};
-use rustc_hash::FxHashMap;
+use model::Object;
+use rustc_hash::{FxHashMap, FxHashSet};
 use schedule::{Closure, Selection};
 use yaml::Node;
 
 use crate::dependency;
+
+/// The length from which a word counts as the mention of a name.
+const MIN_NAME: usize = 3;
 
 /// An index of what each component provides, directly or through its children and dependencies.
 pub(crate) struct Provided<'a> {
@@ -150,12 +158,55 @@ fn imports_from(
 /// Whether the consumer's objects or Helm values mention a provided name, for example in a URL
 /// or as a class or issuer.
 fn mentions(linked: &Linked<'_>, consumer: &[usize], is_provided: &impl Fn(&str) -> bool) -> bool {
-    consumer
-        .iter()
-        .filter_map(|at| linked.component(*at))
-        .flat_map(|component| component.objects().iter().chain(&component.object))
-        .filter(|object| object.identity.kind != "Kustomization")
-        .any(|object| names_any(&object.node, is_provided))
+    let summaries = link::internal::summaries(linked);
+    consumer.iter().any(|at| {
+        let built = summaries[*at].part(Mentioned::in_objects);
+        let own = linked.component(*at).and_then(|it| it.object.as_ref());
+        built.any(is_provided)
+            || own.is_some_and(|it| Mentioned::in_objects(slice::from_ref(it)).any(is_provided))
+    })
+}
+
+/// The words of some objects that may be the name of another.
+#[derive(Default)]
+struct Mentioned(FxHashSet<EcoString>);
+
+impl Mentioned {
+    fn in_objects(objects: &[Arc<Object>]) -> Self {
+        let mut found = Mentioned::default();
+        for object in objects {
+            if object.identity.kind != "Kustomization" {
+                found.add(&object.node);
+            }
+        }
+        found
+    }
+
+    fn add(&mut self, node: &Node) {
+        if let Some(text) = node.text() {
+            let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+            for word in words.filter(|word| word.len() >= MIN_NAME) {
+                if !self.0.contains(word) {
+                    self.0.insert(word.into());
+                }
+            }
+        }
+        for entry in node.entries() {
+            if entry.key.text().is_none_or(|key| key != "dependsOn") {
+                self.add(&entry.value);
+            }
+        }
+        node.items().iter().for_each(|item| self.add(item));
+    }
+
+    fn any(&self, is_provided: &impl Fn(&str) -> bool) -> bool {
+        // Controllers usually prefix the names of generated objects with the owner's name.
+        let mut starts = self.0.iter().flat_map(|word| {
+            let parts = word.match_indices('-').map(|(at, _)| at);
+            parts.chain([word.len()]).filter_map(|end| word.get(..end))
+        });
+        starts.any(|start| start.len() >= MIN_NAME && is_provided(start))
+    }
 }
 
 /// Whether objects of a kind affect others without being referenced.
@@ -169,22 +220,4 @@ fn acts_implicitly(kind: &str) -> bool {
     ]
     .iter()
     .any(|end| kind.ends_with(end))
-}
-
-fn names_any(node: &Node, is_provided: &impl Fn(&str) -> bool) -> bool {
-    if let Some(text) = node.text() {
-        let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-        // Controllers usually prefix the names of generated objects with the owner's name.
-        let mut starts = words.flat_map(|word| {
-            let parts = word.match_indices('-').map(|(at, _)| at);
-            parts.chain([word.len()]).filter_map(|end| word.get(..end))
-        });
-        return starts.any(|start| start.len() >= 3 && is_provided(start));
-    }
-    let entries = node.entries().iter();
-    entries
-        .filter(|entry| entry.key.text().is_none_or(|key| key != "dependsOn"))
-        .map(|entry| &entry.value)
-        .chain(node.items())
-        .any(|value| names_any(value, is_provided))
 }

@@ -55,7 +55,16 @@ pub(crate) fn summarised<'a>(
     config: &'a Config,
     summaries: &Summaries,
 ) -> Vec<Cluster<'a>> {
-    let summaries: Arc<[_]> = summaries.of_entrypoint(entrypoint).into();
+    with_summaries(entrypoint, config, &summaries.of_entrypoint(entrypoint))
+}
+
+/// Like [`clusters`], given the summary of each component.
+pub(crate) fn with_summaries<'a>(
+    entrypoint: &'a RenderedEntrypoint,
+    config: &'a Config,
+    summaries: &[Arc<Summary>],
+) -> Vec<Cluster<'a>> {
+    let summaries: Arc<[_]> = summaries.into();
     names(entrypoint)
         .into_iter()
         .map(|name| Cluster::new(entrypoint, config, name, summaries.clone()))

@@ -11,7 +11,7 @@ pub use crate::proofs::Proofs;
 pub use crate::secrets::{
     chart_secrets, consumed as consumed_secrets, is_in_names, values as secret_values,
 };
-pub use crate::update::{crd_skip_reason, forced_deletions};
+pub use crate::update::{check_summarised_updates, crd_skip_reason, forced_deletions};
 
 /// Returns the correction that the help of a diagnostic describes, which applies at its span.
 pub fn correction(diagnostic: &crate::Diagnostic) -> Option<&Correction> {

@@ -36,6 +36,9 @@ pub struct AnalysisOptions {
     /// result for the same input.
     #[doc(hidden)]
     pub skips_programs: bool,
+    /// Leave [`Finding::fix`] empty, except in the findings that a comparison finds new.
+    #[doc(hidden)]
+    pub skips_fixes: bool,
 }
 
 impl AnalysisOptions {
@@ -296,6 +299,7 @@ fn run_rules(
         is_cancelled: &|| control.cancellation.is_stopped(),
         trusts_remote_files: graph.snapshot().packages().file.is_none(),
         locate_value: &|query| crate::why::locate_value(graph, query),
+        derives_fixes: !options.skips_fixes,
     };
     let mut outcome = lint::internal::check_ungrouped(linked, &check);
     if graph.snapshot().packages().file.is_some() {

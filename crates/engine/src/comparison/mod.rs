@@ -287,6 +287,12 @@ impl Comparison {
                 self.base.source_map(),
             );
         }
+        if options.skips_fixes {
+            let findings = analysis.results.iter_mut().flat_map(|it| &mut it.findings);
+            for finding in findings.filter(|finding| !finding.is_existing()) {
+                lint::internal::complete_fixes(finding, source_map, self.head.redactor());
+            }
+        }
         analysis.new_assumptions = new_assumptions(&analysis, &bases);
         for (result, compared) in analysis.results.iter_mut().zip(self.entrypoints()) {
             let redactor = self.base.redactor_beside(&self.head, compared.head);

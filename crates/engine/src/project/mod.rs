@@ -426,12 +426,13 @@ pub(crate) fn find_root() -> Result<PathBuf, Error> {
 
 /// Returns the nearest ancestor of an absolute path that has `.git` or a configuration.
 pub fn root_around(path: &Path) -> Option<&Path> {
-    path.ancestors().find(|dir| {
-        dir.join(".git").exists()
-            || config::FILE_NAMES
-                .iter()
-                .any(|name| dir.join(name).is_file() || dir.join(name).is_symlink())
-    })
+    path.ancestors().find(|dir| is_root(dir))
+}
+
+/// Whether a directory has `.git` or a configuration.
+pub fn is_root(dir: &Path) -> bool {
+    let has_entry = |name| dir.join(name).is_file() || dir.join(name).is_symlink();
+    dir.join(".git").exists() || config::FILE_NAMES.iter().any(has_entry)
 }
 
 /// Describes a failure to scan a working tree.

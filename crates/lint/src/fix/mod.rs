@@ -14,7 +14,7 @@ use validation::internal::{Conversion, conversion};
 use yaml::internal::{Edit, Editor, Hop, Operation};
 use yaml::{FileId, Origin, SourceMap, Span};
 
-use crate::{Finding, FindingBuilder, Fix, Member, Severity};
+use crate::{Finding, FindingBuilder, Fix, Member, Redactor, Severity};
 pub(crate) use api_version::migrate;
 pub(crate) use resources::{Kustomizations, entries};
 
@@ -257,14 +257,24 @@ fn is_generated(text: &str) -> bool {
         .any(|line| line.to_lowercase().contains("do not edit") || line.contains("@generated"))
 }
 
-/// Completes the fixes of a finding whose severity is final.
-pub(crate) fn complete(finding: &mut Finding, source_map: &SourceMap) {
+/// Removes the proposals that do not suit the final severity of a finding.
+pub(crate) fn drop_unsuitable(finding: &mut Finding) {
     // A manifest may be left out on purpose, such as a Job that restores a backup.
     if finding.severity < Severity::Error {
         for member in &mut finding.members {
             member.proposals.retain(|it| it.provides.is_none());
         }
     }
+}
+
+/// Derives [`Finding::fix`] for a finding that has been redacted without it.
+pub fn complete_redacted(finding: &mut Finding, source_map: &SourceMap, redactor: &Redactor) {
+    complete(finding, source_map);
+    drop_secret(finding, |text| redactor.contains_secret(text));
+}
+
+/// Derives [`Finding::fix`], and with it the fixability of each member. This parses files.
+pub(crate) fn complete(finding: &mut Finding, source_map: &SourceMap) {
     let is_private = repeats_value(finding);
     if !is_private {
         derive(finding, source_map);
@@ -309,6 +319,9 @@ fn derive(finding: &mut Finding, source_map: &SourceMap) {
             .collect(),
         None => fixes(&distinct, source_map),
     };
+    // The IDs of files depend on the order in which threads have read them.
+    let name = |fix: &Fix| source_map.get(fix.span.file).map(|file| file.name.clone());
+    finding.fix.sort_by_cached_key(name);
 }
 
 fn fixes(proposals: &[&Proposal], source_map: &SourceMap) -> Vec<Fix> {

@@ -8,11 +8,10 @@ mod package_config;
 mod redactor;
 
 use std::borrow::Cow;
-use std::collections::HashMap;
 
 use ecow::EcoString;
 use kubeapi::internal::redact::{MASK, MIN_LEN, Matcher, is_variable};
-use yaml::{FileId, SourceMap, Span};
+use yaml::{SourceMap, Span};
 
 use crate::Finding;
 pub use mask::{SecretMask, is_untyped_document};
@@ -24,12 +23,11 @@ pub use redactor::{Redactor, matcher, with_names_of};
 /// A plain variable reference such as `${name}` is kept, because users need it to find the
 /// problem.
 pub fn redact_findings(mut findings: Vec<Finding>, source_map: &SourceMap) -> Vec<Finding> {
-    let mut masks = HashMap::new();
     for finding in &mut findings {
         let spans = finding.details.iter().filter_map(|detail| detail.span);
         let spans: Vec<Span> = spans.chain(finding.span).collect();
         for span in spans {
-            let Some(secret_span) = secret_span(span, source_map, &mut masks) else {
+            let Some(secret_span) = secret_span(span, source_map) else {
                 continue;
             };
             let secrets = secrets(finding, &secret_span);
@@ -92,19 +90,18 @@ struct SecretSpan {
     line: String,
 }
 
-fn secret_span(
-    span: Span,
-    source_map: &SourceMap,
-    masks: &mut HashMap<FileId, SecretMask>,
-) -> Option<SecretSpan> {
+/// The result of [`SecretMask::for_keys`], which is kept with the file.
+struct KeyMask(SecretMask);
+
+fn secret_span(span: Span, source_map: &SourceMap) -> Option<SecretSpan> {
     let location = source_map.location(span)?;
     let file = source_map.get(location.span.file)?;
-    let mask = masks
-        .entry(location.span.file)
-        .or_insert_with(|| SecretMask::for_keys(&file.name, &file.text));
+    let mask = yaml::internal::derived(&file, || {
+        KeyMask(SecretMask::for_keys(&file.name, &file.text))
+    });
     let line = (location.line as usize).checked_sub(1)?;
     let raw = file.line(location.line)?;
-    let hidden = mask.column(line).filter(|column| *column < raw.len());
+    let hidden = mask.0.column(line).filter(|column| *column < raw.len());
     let (hidden, start) = (hidden?, *file.line_starts().get(line)?);
     if hidden > location.span.start.saturating_sub(start) as usize {
         return None;

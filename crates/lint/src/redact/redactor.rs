@@ -1,14 +1,14 @@
 //! Replaces the secrets of a repository in any text.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::sync::Arc;
 
 use config::Config;
 use kubeapi::internal::redact::{Matcher, Name, Occurrence, Search, is_variable};
 use model::{RenderedEntrypoint, Repository};
 use rayon::prelude::*;
 use rustc_hash::FxHashSet;
-use yaml::{FileId, SourceMap, Span};
+use yaml::{SourceFile, SourceMap, Span};
 
 use super::mask::{SecretMask, is_manifest, is_untyped_document};
 use super::origins::{self, Manifest};
@@ -41,10 +41,7 @@ impl Redactor {
             .collect();
         let manifests: Vec<Manifest> = (files.par_iter())
             .filter(|file| is_manifest(&file.name, &file.text))
-            .map(|file| {
-                let mask = yaml::internal::derived(file, || SecretMask::plaintext(&file.text));
-                (file.clone(), mask)
-            })
+            .map(|file| (file.clone(), plaintext(file)))
             .collect();
         let search = match Search::new(origins::collect(repository, config, &files, &manifests)) {
             Ok(search) => search,
@@ -96,7 +93,7 @@ impl Redactor {
 
     /// Redacts the free text of findings, and keeps secrets out of their fingerprints.
     pub fn findings(&self, findings: Vec<Finding>, source_map: &SourceMap) -> Vec<Finding> {
-        let (mut findings, mut masks) = (redact_findings(findings, source_map), HashMap::new());
+        let mut findings = redact_findings(findings, source_map);
         for finding in &mut findings {
             let notes = finding.details.iter_mut().map(|note| &mut note.message);
             for text in notes.chain(&mut finding.help).chain([&mut finding.message]) {
@@ -111,7 +108,7 @@ impl Redactor {
             }
             let spans = finding.members.iter().filter_map(|member| member.span);
             let spans = (spans.chain(finding.span))
-                .filter(|span| is_secret_source(*span, source_map, &mut masks) == Some(true));
+                .filter(|span| is_secret_source(*span, source_map) == Some(true));
             finding.key.hide(&self.matcher, spans);
         }
         findings
@@ -141,12 +138,16 @@ pub fn with_names_of(
     }
 }
 
+/// Returns the unencrypted secret values of a manifest.
+fn plaintext(file: &SourceFile) -> Arc<SecretMask> {
+    yaml::internal::derived(file, || match is_manifest(&file.name, &file.text) {
+        true => SecretMask::plaintext(&file.text),
+        false => SecretMask::default(),
+    })
+}
+
 /// Whether a span has a secret on its first line, however short or common that is.
-fn is_secret_source(
-    span: Span,
-    source_map: &SourceMap,
-    masks: &mut HashMap<FileId, SecretMask>,
-) -> Option<bool> {
+fn is_secret_source(span: Span, source_map: &SourceMap) -> Option<bool> {
     let location = source_map.location(span)?;
     let span = location.span;
     let file = source_map.get(span.file)?;
@@ -155,13 +156,7 @@ fn is_secret_source(
     if is_variable(bare) || bare.starts_with("ENC[") {
         return Some(false);
     }
-    let mask =
-        masks
-            .entry(span.file)
-            .or_insert_with(|| match is_manifest(&file.name, &file.text) {
-                true => SecretMask::plaintext(&file.text),
-                false => SecretMask::default(),
-            });
+    let mask = plaintext(&file);
     let line = (location.line as usize).checked_sub(1)?;
     let end = span.end.checked_sub(*file.line_starts().get(line)?)? as usize;
     Some(mask.column(line).is_some_and(|column| column < end) || is_untyped_document(&file, span))

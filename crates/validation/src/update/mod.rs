@@ -6,7 +6,10 @@ mod crd_versions;
 mod force;
 mod immutable;
 
+use std::sync::Arc;
+
 use config::Config;
+use model::internal::Summary;
 use model::{Component, ObjectId, RenderedEntrypoint};
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -14,6 +17,7 @@ use transition::internal::may_recreate;
 use transition::{Compared, Fate, Pair};
 
 use self::crd_policy::{CrdUpdate, crd_update};
+use crate::cluster::with_summaries;
 use crate::{Applied, Cluster, Diagnostic, clusters, secrets};
 
 /// One cluster before and after a change.
@@ -36,14 +40,29 @@ pub(crate) struct Update<'a> {
 
 /// Validates the updates of a transition. The diagnostics refer to the head.
 pub fn check_updates(compared: Compared<'_>, config: &Config) -> Vec<Diagnostic> {
-    check(compared, config).0
+    check(compared, clusters_of(compared, config)).0
+}
+
+/// Like [`check_updates`], given the summary of each component in the base and in the head.
+pub fn check_summarised_updates(
+    compared: Compared<'_>,
+    config: &Config,
+    [base, head]: [&[Arc<Summary>]; 2],
+) -> Vec<Diagnostic> {
+    let base = with_summaries(compared.base, config, base);
+    let head = with_summaries(compared.head, config, head);
+    check(compared, [base, head]).0
+}
+
+fn clusters_of<'a>(compared: Compared<'a>, config: &'a Config) -> [Vec<Cluster<'a>>; 2] {
+    [compared.base, compared.head].map(|entrypoint| clusters(entrypoint, config))
 }
 
 /// Returns the objects of the base that `force` may delete to apply a rejected update.
 pub fn forced_deletions(compared: Compared<'_>, config: &Config) -> FxHashSet<ObjectId> {
     let mut pairs = compared.transition.paired.iter();
     match pairs.any(|pair| may_recreate(compared, pair)) {
-        true => check(compared, config).1,
+        true => check(compared, clusters_of(compared, config)).1,
         false => FxHashSet::default(),
     }
 }
@@ -70,10 +89,12 @@ fn crd_setting<'a>(release: &'a Component, action: &'static str) -> (&'static st
     )
 }
 
-fn check(compared: Compared<'_>, config: &Config) -> (Vec<Diagnostic>, FxHashSet<ObjectId>) {
-    let bases = clusters(compared.base, config);
+fn check(
+    compared: Compared<'_>,
+    [bases, heads]: [Vec<Cluster<'_>>; 2],
+) -> (Vec<Diagnostic>, FxHashSet<ObjectId>) {
     let (mut all, mut deleted) = (Vec::new(), FxHashSet::default());
-    for head in &clusters(compared.head, config) {
+    for head in &heads {
         let Some(base) = bases.iter().find(|base| base.name == head.name) else {
             continue;
         };

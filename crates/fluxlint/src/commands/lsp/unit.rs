@@ -107,6 +107,8 @@ impl Unit {
     pub fn analyse(&mut self, session: &Session, cancellation: &Cancellation) -> Result<(), Error> {
         let mut options = AnalysisOptions::default();
         options.skips_programs = true;
+        // A code action derives its own edits.
+        options.skips_fixes = true;
         self.is_stale = false;
         let project = self.host.project()?;
         let Some(mut analysis) = self.host.analyse(&options, cancellation)? else {

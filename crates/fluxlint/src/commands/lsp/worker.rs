@@ -1,6 +1,6 @@
 //! The thread of a repository: applies changes, analyses and publishes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender};
@@ -13,7 +13,7 @@ use vfs::{Memory, Tree};
 use super::buffer::Buffer;
 use super::problems::Problem;
 use super::publish::{self, Placer};
-use super::repository::{Analysed, Document, GIT, Root, Shared, State};
+use super::repository::{Analysed, Document, GIT, Shared, State};
 use super::session::Session;
 use super::survey::{Role, Survey, is_yaml};
 use super::unit::{Key, Occasion, Unit};
@@ -438,15 +438,19 @@ impl Worker {
                 files.entry(path).or_default().push(problem);
             }
         }
-        files.retain(|path, own| !own.is_empty() && !self.is_nested(path));
+        let mut known = HashMap::new();
+        files.retain(|path, own| !own.is_empty() && !self.is_nested(path, &mut known));
         files
     }
 
-    /// Whether a file belongs to another repository inside this one.
-    fn is_nested(&self, path: &str) -> bool {
-        let root = &self.shared.root.directory;
-        Root::around(&root.join(path))
-            .is_some_and(|own| own.directory != *root && own.directory.starts_with(root))
+    /// Whether a file belongs to another repository inside this one. `known` has the answers for
+    /// the directories seen so far.
+    fn is_nested<'p>(&self, path: &'p str, known: &mut HashMap<&'p str, bool>) -> bool {
+        path.match_indices('/').any(|(end, _)| {
+            let is_root =
+                || engine::internal::is_root(&self.shared.root.directory.join(&path[..end]));
+            *known.entry(&path[..end]).or_insert_with(is_root)
+        })
     }
 
     /// Shares the results with the requests, and sends the diagnostics of `paths` or of all files.

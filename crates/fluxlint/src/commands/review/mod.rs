@@ -119,7 +119,9 @@ impl Task for Reviewer<'_> {
         Focus::select(head, &mut options)?;
         let base = base.as_ref().unwrap_or(head);
         let comparison = project::compare_with(head, base, options, self.quiet)?;
-        let analysis = comparison.analyse(&AnalysisOptions::default());
+        let mut options = AnalysisOptions::default();
+        options.skips_fixes = !self.args.fix;
+        let analysis = comparison.analyse(&options);
         Ok((comparison, analysis))
     }
 
