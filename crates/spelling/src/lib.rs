@@ -1,4 +1,4 @@
-//! Finds the name that a misspelt one stands for.
+//! Suggests corrections for misspelt names.
 //!
 //! All searches count the same edits. They differ in how much they tolerate, because a wrong
 //! suggestion costs more for the name of an object than for a key among a few known ones.

@@ -72,7 +72,7 @@ impl Validation {
 pub struct Reuse<'a> {
     /// The objects that have passed in this process.
     pub cache: &'a ValidationCache,
-    /// What was derived from the builds.
+    /// The summaries of the builds.
     pub summaries: &'a Summaries,
     /// The objects of stored builds that have passed in other processes.
     pub proofs: Option<&'a Proofs>,

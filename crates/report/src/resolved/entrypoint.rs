@@ -25,7 +25,7 @@ pub(crate) struct Entrypoint {
     pub components: Vec<Component>,
     pub first_object: Option<Location>,
     pub without_schema: Vec<WithoutSchema>,
-    /// What was assumed while rendering.
+    /// The assumptions of the render.
     pub assumptions: Vec<Notice>,
     pub assumed_resources: Vec<Assumption>,
     /// In report order.
@@ -52,7 +52,7 @@ pub(crate) struct Component {
     pub inputs: ComponentInputs,
 }
 
-/// What only the JSON report shows of a component.
+/// The details of a component that only the JSON report shows.
 #[derive(Clone, Default)]
 pub(crate) struct ComponentInputs {
     pub parent: Option<ComponentKey>,

@@ -20,12 +20,12 @@ pub struct Location {
     pub(crate) content: Content,
 }
 
-/// What is known about the text at a location.
+/// The source text at a location.
 #[derive(Clone)]
 pub(crate) enum Content {
     /// The file. Most locations are never quoted, so their lines are masked on demand.
     File(Arc<SourceFile>, Span),
-    /// What a shard has recorded.
+    /// The part of it that a shard has recorded.
     Stored {
         end_column: u32,
         excerpt: Option<Arc<Excerpt>>,

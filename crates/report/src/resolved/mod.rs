@@ -58,7 +58,7 @@ pub struct Inputs<'a> {
     pub results: &'a [EntrypointResult],
     /// Messages about the run itself.
     pub notices: &'a [lint::Notice],
-    /// What was not checked.
+    /// The parts of the input that were not checked.
     pub coverage: Coverage,
     /// The assumed resources of each entrypoint.
     pub assumptions: &'a [&'a [link::Assumption]],

@@ -153,7 +153,7 @@ pub(super) struct Unproven {
     /// The changed files that it may read.
     #[serde(default)]
     pub files: Vec<String>,
-    /// What would settle it.
+    /// The suggested remedy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub help: Option<String>,
 }

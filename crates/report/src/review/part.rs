@@ -45,7 +45,7 @@ pub struct Gap {
     pub reason: String,
     /// The changed files that the subject may read.
     pub files: Vec<String>,
-    /// What would settle it.
+    /// The suggested remedy.
     pub help: Option<String>,
 }
 

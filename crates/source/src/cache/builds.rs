@@ -93,7 +93,7 @@ impl BuildDirectory {
         Some(bytes)
     }
 
-    /// Makes room for entries of these sizes, which [`BuildDirectory::write`] then stores.
+    /// Frees space for entries of these sizes, which [`BuildDirectory::write`] then stores.
     /// Returns how many of them fit.
     ///
     /// # Errors
