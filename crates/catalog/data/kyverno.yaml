@@ -26,3 +26,7 @@ kinds:
         field: spec.generate|variables.expression
         name: "*"
         when: self.lowerAscii().matches('[\'"]' + kind.lowerAscii() + 's?[\'"]')
+  - group: kyverno.io
+    kind: "*"
+    generates: object.spec.rules.exists(rule, has(rule.generate) && rule.generate.?kind.orValue(kind).endsWith(kind))
+  - {group: policies.kyverno.io, kind: GeneratingPolicy, generates: "true"}

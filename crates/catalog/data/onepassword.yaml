@@ -3,6 +3,7 @@ version: 1
 kinds:
   - group: onepassword.com
     kind: OnePasswordItem
+    writes: "*"
     deletesCreated: true
     creates:
       - {kind: Secret}

@@ -1,4 +1,4 @@
-# Reflector and kubernetes-replicator. The copies that they push are in src/copies.rs.
+# Reflector and kubernetes-replicator. The copies that they push are in runtime.yaml and src/copies.rs.
 version: 1
 kinds:
   - group: ""

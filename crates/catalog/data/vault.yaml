@@ -1,6 +1,7 @@
 # Vault Secrets Operator
 version: 1
 kinds:
+  - {group: secrets.hashicorp.com, kind: [VaultStaticSecret, VaultDynamicSecret], writes: "*"}
   - group: secrets.hashicorp.com
     kind: [VaultStaticSecret, VaultDynamicSecret, VaultPKISecret]
     creates:

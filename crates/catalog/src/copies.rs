@@ -5,27 +5,21 @@
 use ecow::EcoString;
 use yaml::{FileId, Limits, Node};
 
+use crate::catalog::Catalog;
 use crate::fields::get;
 use crate::path::{Path, select};
 use crate::types::{Created, GroupKind, Namespaces, Resource};
 
-/// The conventional locations of metadata that a controller copies onto the objects it creates.
-const TEMPLATES: [&str; 5] = [
-    "spec.inheritedMetadata",
-    "spec.secretTemplate",
-    "spec.target.template",
-    "spec.externalSecretSpec.target.template",
-    "spec.template",
-];
-
 const REFLECTOR: &str = "reflector.v1.k8s.emberstack.com/reflection-";
 
 /// Returns the annotations that an object hands on: those of its templates, or else of `fallback`.
-pub(crate) fn inherited(object: Resource<'_>, fallback: &[Path]) -> Vec<Node> {
+pub(crate) fn inherited(catalog: &Catalog, object: Resource<'_>, fallback: &[Path]) -> Vec<Node> {
     let annotations = |template: &Node| {
         (get(template, "metadata.annotations").or_else(|| template.get("annotations"))).cloned()
     };
-    let templates = TEMPLATES.iter().filter_map(|path| get(object.node, path));
+    let templates = catalog
+        .table(|it| &it.metadata_templates)
+        .filter_map(|path| get(object.node, path));
     let templates: Vec<&Node> = templates.filter(|it| !it.is_null()).collect();
     if !templates.is_empty() {
         return templates.into_iter().filter_map(annotations).collect();
@@ -45,21 +39,27 @@ pub(crate) fn inherited(object: Resource<'_>, fallback: &[Path]) -> Vec<Node> {
 }
 
 /// Returns the copies that annotations request.
-pub(crate) fn copies(annotations: &Node, kind: GroupKind, name: &str) -> Vec<Created> {
-    let all = |key| annotations.get(key).map(|_| Vec::new());
-    let lists = [
-        all("kubed.appscode.com/sync"),
-        reflected(annotations),
-        all("replicator.v1.mittwald.de/replicate-to-matching"),
-        (annotations.get("replicator.v1.mittwald.de/replicate-to")).map(patterns),
-    ];
+pub(crate) fn copies(
+    catalog: &Catalog,
+    annotations: &Node,
+    kind: GroupKind,
+    name: &str,
+) -> Vec<Created> {
+    let mut lists = Vec::from_iter(reflected(annotations));
+    for key in catalog.table(|it| &it.copy_to_all) {
+        lists.extend(annotations.get(key).map(|_| Vec::new()));
+    }
+    for key in catalog.table(|it| &it.copy_to_listed) {
+        lists.extend(annotations.get(key).map(patterns));
+    }
     let copy = |patterns| Created {
         kind,
         name: name.into(),
         namespaces: Namespaces::Matching(patterns),
         span: annotations.span,
+        obstacles: Vec::new(),
     };
-    lists.into_iter().flatten().map(copy).collect()
+    lists.into_iter().map(copy).collect()
 }
 
 fn patterns(list: &Node) -> Vec<EcoString> {

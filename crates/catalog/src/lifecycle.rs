@@ -7,8 +7,30 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use crate::catalog::Catalog;
+use crate::format::ANY;
+use crate::types::{Keys, Resource};
 
 impl Catalog {
+    /// Whether an object refuses a target that another one owns.
+    pub fn owns_created(&self, object: Resource<'_>) -> bool {
+        self.has(object, |entry| entry.owns_created)
+    }
+
+    /// Whether what an object creates stays when the object is deleted or no longer names it.
+    pub fn leaves_created(&self, object: Resource<'_>) -> bool {
+        self.has(object, |entry| entry.leaves_created)
+    }
+
+    /// Returns the keys that the controller of an object keeps overwriting in its Secrets.
+    pub fn writes(&self, object: Resource<'_>) -> Option<Keys> {
+        let entries = self.entries(object, false, |entry| !entry.writes.is_empty());
+        let keys: Vec<&String> = entries.flat_map(|entry| entry.writes.iter()).collect();
+        if keys.iter().any(|key| *key == ANY) {
+            return Some(Keys::Open);
+        }
+        (!keys.is_empty()).then(|| Keys::known(keys.into_iter().map(Into::into)))
+    }
+
     /// Whether the controller of this kind is known to add a finalizer.
     pub fn has_finalizer(&self, group: &str, kind: &str) -> bool {
         self.entries_of(group, kind).any(|entry| entry.finalizer)

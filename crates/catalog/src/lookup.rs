@@ -66,8 +66,7 @@ pub fn keys_of_created(object: Resource<'_>, name: &str) -> Keys {
 /// Whether an object is an ExternalSecret or ClusterExternalSecret that must be the only owner of
 /// its target.
 pub fn owns_secret(object: Resource<'_>) -> bool {
-    object.group == "external-secrets.io"
-        && Catalog::built_in().has(object, |it| it.deletes_created)
+    Catalog::built_in().owns_created(object)
 }
 
 /// Returns the existing Secret to which an object adds its [`keys`].

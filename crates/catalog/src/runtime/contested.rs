@@ -1,5 +1,8 @@
 //! Fields that a controller writes in objects that it does not own.
 
+use yaml::Node;
+
+use crate::catalog::Catalog;
 use crate::types::GroupKind;
 
 /// A kind whose controller writes `spec.replicas` of a workload.
@@ -49,17 +52,6 @@ pub const SCALERS: &[Scaler] = &[
     },
 ];
 
-/// The annotations that request a `caBundle`, each with the controller that writes it.
-pub const CA_INJECTORS: &[(&str, &str)] = &[
-    ("cert-manager.io/inject-ca-from", "cert-manager"),
-    ("cert-manager.io/inject-ca-from-secret", "cert-manager"),
-    ("cert-manager.io/inject-apiserver-ca", "cert-manager"),
-    (
-        "service.beta.openshift.io/inject-cabundle",
-        "OpenShift's service CA operator",
-    ),
-];
-
 /// The kinds that have a `caBundle`, each with its path. `*` stands for every item of a list.
 pub const CA_TARGETS: &[(GroupKind, &str)] = &[
     (
@@ -85,3 +77,21 @@ pub const CA_TARGETS: &[(GroupKind, &str)] = &[
         "spec.caBundle",
     ),
 ];
+
+impl Catalog {
+    /// Returns the controller that writes the `caBundle` of an object.
+    pub fn ca_injector(&self, object: &Node) -> Option<&str> {
+        let annotations = object.path(&["metadata", "annotations"])?;
+        let is_set = |key: &str| annotations.str_at(&[key]).is_some_and(|it| it != "false");
+        let injector = self
+            .table(|it| &it.ca_injectors)
+            .find(|it| is_set(&it.annotation))?;
+        Some(&injector.controller)
+    }
+
+    /// Whether the manifest of a Secret leaves its data to an operator.
+    pub fn is_handed_over(&self, secret: &Node) -> bool {
+        self.table(|it| &it.handover_annotations)
+            .any(|key| secret.str_at(&["metadata", "annotations", key]) == Some("true"))
+    }
+}

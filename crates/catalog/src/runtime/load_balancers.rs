@@ -4,33 +4,8 @@ use std::net::IpAddr;
 
 use yaml::{Node, Span};
 
+use crate::catalog::Catalog;
 use crate::types::GroupKind;
-
-/// The annotations that request addresses, and whether sharing one requires a key.
-const ADDRESS_ANNOTATIONS: &[(&str, bool)] = &[
-    ("metallb.io/loadBalancerIPs", true),
-    ("metallb.universe.tf/loadBalancerIPs", true),
-    ("lbipam.cilium.io/ips", true),
-    ("io.cilium/lb-ipam-ips", true),
-    ("purelb.io/addresses", true),
-    ("kube-vip.io/loadbalancerIPs", false),
-    ("service.beta.kubernetes.io/azure-load-balancer-ipv4", false),
-];
-
-const SHARING_ANNOTATIONS: &[&str] = &[
-    "metallb.io/allow-shared-ip",
-    "metallb.universe.tf/allow-shared-ip",
-    "lbipam.cilium.io/sharing-key",
-    "io.cilium/lb-ipam-sharing-key",
-    "purelb.io/allow-shared-ip",
-];
-
-/// The address pools of the load balancers that require a sharing key.
-pub const ADDRESS_POOLS: &[GroupKind] = &[
-    GroupKind::new("metallb.io", "IPAddressPool"),
-    GroupKind::new("cilium.io", "CiliumLoadBalancerIPPool"),
-    GroupKind::new("purelb.io", "ServiceGroup"),
-];
 
 /// An address that a Service requests.
 #[non_exhaustive]
@@ -45,38 +20,63 @@ pub struct AddressRequest {
 
 /// Returns the fixed addresses of a LoadBalancer Service.
 pub fn requested_addresses(service: &Node) -> Vec<AddressRequest> {
-    let annotated = ADDRESS_ANNOTATIONS
-        .iter()
-        .filter_map(|(name, requires_key)| {
-            Some((
-                service.path(&["metadata", "annotations", name])?,
-                *requires_key,
-            ))
-        });
-    let field = service
-        .path(&["spec", "loadBalancerIP"])
-        .map(|value| (value, false));
-    let mut requests = Vec::new();
-    for (value, requires_key) in annotated.chain(field) {
-        let listed = value.as_str().unwrap_or_default().split(',');
-        let addresses = listed.filter_map(|address| address.trim().parse::<IpAddr>().ok());
-        // An unspecified address requests a DHCP lease, and a loopback address is a placeholder.
-        requests.extend(
-            addresses
-                .filter(|address| !address.is_unspecified() && !address.is_loopback())
-                .map(|address| AddressRequest {
-                    address,
-                    span: value.span,
-                    requires_key,
-                }),
-        );
-    }
-    requests
+    Catalog::built_in().requested_addresses(service)
 }
 
 /// Returns the key under which a Service shares its address.
 pub fn sharing_key(service: &Node) -> Option<&str> {
-    SHARING_ANNOTATIONS
-        .iter()
-        .find_map(|name| service.str_at(&["metadata", "annotations", name]))
+    Catalog::built_in().sharing_key(service)
+}
+
+impl Catalog {
+    /// Like [`requested_addresses`], with the entries of the repository.
+    pub fn requested_addresses(&self, service: &Node) -> Vec<AddressRequest> {
+        let keyed = self.table(|it| &it.keyed_address_annotations);
+        let others = self.table(|it| &it.address_annotations);
+        let annotated = keyed
+            .map(|name| (name, true))
+            .chain(others.map(|name| (name, false)))
+            .filter_map(|(name, requires_key)| {
+                Some((
+                    service.path(&["metadata", "annotations", name])?,
+                    requires_key,
+                ))
+            });
+        let field = service
+            .path(&["spec", "loadBalancerIP"])
+            .map(|value| (value, false));
+        let mut requests = Vec::new();
+        for (value, requires_key) in annotated.chain(field) {
+            let listed = value.as_str().unwrap_or_default().split(',');
+            let addresses = listed.filter_map(|address| address.trim().parse::<IpAddr>().ok());
+            // An unspecified address requests a DHCP lease, and a loopback address is a placeholder.
+            requests.extend(
+                addresses
+                    .filter(|address| !address.is_unspecified() && !address.is_loopback())
+                    .map(|address| AddressRequest {
+                        address,
+                        span: value.span,
+                        requires_key,
+                    }),
+            );
+        }
+        requests
+    }
+
+    /// Like [`sharing_key`], with the entries of the repository.
+    pub fn sharing_key<'a>(&self, service: &'a Node) -> Option<&'a str> {
+        self.table(|it| &it.sharing_annotations)
+            .find_map(|name| service.str_at(&["metadata", "annotations", name]))
+    }
+
+    /// Iterates over the kinds that configure a load balancer which requires a sharing key.
+    pub fn keyed_address_pools(&self) -> impl Iterator<Item = GroupKind> {
+        self.table(|it| &it.keyed_address_pools).map(|kind| kind.0)
+    }
+
+    /// Iterates over the kinds that configure any bare-metal load balancer.
+    pub fn address_pools(&self) -> impl Iterator<Item = GroupKind> {
+        let others = self.table(|it| &it.address_pools).map(|kind| kind.0);
+        self.keyed_address_pools().chain(others)
+    }
 }

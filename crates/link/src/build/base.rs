@@ -10,10 +10,7 @@ use transition::internal::Doubt;
 use yaml::Span;
 
 use crate::build::linked::Linked;
-use crate::types::{ClusterResourceRef, Export, Missing, ProducedBy, ProviderEvidence};
-
-/// The kinds whose Secrets stay when they are deleted, because cert-manager sets no owner.
-const LEAVE_SECRETS: [&str; 3] = ["Certificate", "Gateway", "Ingress"];
+use crate::types::{ClusterResourceRef, Export, Missing, ProducedBy, ProviderEvidence, resource};
 
 /// What a cluster ran before the revision that is linked.
 #[derive(Clone, Copy)]
@@ -119,10 +116,11 @@ impl<'a> Base<'a> {
     }
 
     fn deletes(&self, export: &Export) -> bool {
+        let leaves_created = |object| self.linked.exports.catalog.leaves_created(resource(object));
         export.id().is_some_and(|id| match &export.how {
             ProducedBy::Manifest => self.deleted.contains(&id),
             // The garbage collector deletes what the object owns, and operators what it no longer names.
-            ProducedBy::Derived(kind) if !LEAVE_SECRETS.contains(&kind.as_str()) => {
+            ProducedBy::Derived(_) if !self.linked.exported(export).is_some_and(leaves_created) => {
                 self.deleted.contains(&id) || self.changed.contains(&id)
             }
             _ => false,

@@ -116,7 +116,11 @@ impl<'a> Linked<'a> {
             (Provision::Chart(name) | Provision::Bundle(name), _) => item
                 .defined_group()
                 .is_some_and(|group| self.exports.catalog.installs_group(name, group)),
-            (Provision::Object { kind, .. }, _) if !stands_for(kind, item.kind()) => false,
+            (Provision::Object { kind, .. }, _)
+                if !self.exports.catalog.stands_for(kind, item.kind()) =>
+            {
+                false
+            }
             (Provision::Object { name, .. }, ResourceRef::Namespace(_)) => name == wanted,
             (Provision::Object { name, .. }, ResourceRef::Crd { group, .. }) => {
                 name.split_once('.').is_some_and(|(plural, defined)| {
@@ -136,13 +140,6 @@ impl<'a> Linked<'a> {
             _ => false,
         }
     }
-}
-
-/// Whether an object of a kind is, or by default creates, the `wanted` object of the same name.
-fn stands_for(kind: &str, wanted: &str) -> bool {
-    kind == wanted
-        || wanted == "Secret"
-            && matches!(kind, "ExternalSecret" | "OnePasswordItem" | "SealedSecret")
 }
 
 /// Whether a fact indicates that the resource reaches the cluster. A Flux object that nothing

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use catalog::runtime::{ADDRESS_POOLS, requested_addresses, sharing_key};
 use ecow::{EcoString, eco_format};
 use link::{Deployed, Linked};
 use yaml::{Node, Span};
@@ -47,7 +46,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 .or_default();
             if let Some((other, help)) = earlier
                 .iter()
-                .find_map(|other| Some((other, remedy(other, &claim)?)))
+                .find_map(|other| Some((other, remedy(linked, other, &claim)?)))
             {
                 report(&address, &claim, other, help, sink);
             }
@@ -90,11 +89,11 @@ fn claims<'a>(linked: &Linked<'_>, service: Deployed<'a>) -> BTreeMap<EcoString,
         }
     }
     if service_type == Some("LoadBalancer") {
-        let has_pool = ADDRESS_POOLS
-            .iter()
+        let has_pool = link::internal::catalog(linked)
+            .keyed_address_pools()
             .flat_map(|pool| linked.objects_of_kind(pool.group, pool.kind))
             .any(|pool| pool.cluster() == service.cluster());
-        for request in requested_addresses(&service.object.node) {
+        for request in link::internal::catalog(linked).requested_addresses(&service.object.node) {
             let sharing = if request.requires_key || has_pool {
                 Sharing::KeyAndDistinctPorts
             } else {
@@ -112,8 +111,11 @@ fn claims<'a>(linked: &Linked<'_>, service: Deployed<'a>) -> BTreeMap<EcoString,
 }
 
 /// Returns the edit that resolves a conflict, or `None` if the claims are compatible.
-fn remedy(one: &Claim<'_>, other: &Claim<'_>) -> Option<&'static str> {
-    let keys = sharing_key(&one.service.object.node).zip(sharing_key(&other.service.object.node));
+fn remedy(linked: &Linked<'_>, one: &Claim<'_>, other: &Claim<'_>) -> Option<&'static str> {
+    let catalog = link::internal::catalog(linked);
+    let keys = catalog
+        .sharing_key(&one.service.object.node)
+        .zip(catalog.sharing_key(&other.service.object.node));
     match one.sharing.max(other.sharing) {
         Sharing::Never => Some("change one of the values, or omit it to have one allocated"),
         _ if ports(one.service).any(|port| ports(other.service).any(|other| other == port)) => {

@@ -1,6 +1,6 @@
 //! FL-R009: a manifest sets a field that another controller also writes.
 
-use catalog::runtime::{CA_INJECTORS, CA_TARGETS};
+use catalog::runtime::CA_TARGETS;
 use ecow::eco_format;
 use link::{Deployed, Linked, apply_policy, is_hook, items_at};
 use yaml::Node;
@@ -51,12 +51,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
     for (kind, path) in CA_TARGETS {
         for target in linked.objects_of_kind(kind.group, kind.kind) {
-            if let Some((_, injector)) = CA_INJECTORS.iter().find(|(name, _)| {
-                target
-                    .object
-                    .annotation(name)
-                    .is_some_and(|value| value != "false")
-            }) {
+            if let Some(injector) = link::internal::catalog(linked).ca_injector(&target.object.node)
+            {
                 report(target, path, injector, RULE.severity, sink);
             }
         }

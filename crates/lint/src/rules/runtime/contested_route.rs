@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use catalog::runtime::{EXCLUSIVE_INGRESS_WEBHOOKS, ingress_variant};
 use ecow::{EcoString, eco_format};
 use link::{Deployed, Linked, is_literal, items_at};
 use rustc_hash::FxHashSet;
@@ -90,7 +89,7 @@ fn add_ingress<'a>(linked: &Linked<'a>, object: Deployed<'a>, claims: &mut Claim
         .string(&["spec", "ingressClassName"])
         .or(object.object.annotation("kubernetes.io/ingress.class"))
         .or_else(default_class);
-    let variant = ingress_variant(&object.object.node);
+    let variant = link::internal::catalog(linked).ingress_variant(&object.object.node);
     for rule in object.items(&["spec", "rules"]) {
         // Many controllers give an Ingress without a qualified host an address of its own.
         let Some(host) = rule.get("host").filter(|host| {
@@ -186,10 +185,10 @@ fn is_rejected(linked: &Linked<'_>, requests: &Requests<'_>) -> bool {
     configurations
         .filter(|found| found.cluster() == requests.cluster)
         .any(|found| {
-            EXCLUSIVE_INGRESS_WEBHOOKS
-                .iter()
+            link::internal::catalog(linked)
+                .exclusive_ingress_webhooks()
                 .any(|(name, default_class)| {
-                    class.map_or(requests.entry == *default_class, |class| {
+                    class.map_or(requests.entry == default_class, |class| {
                         class.owner() == found.owner()
                     }) && found.items(&["webhooks"]).iter().any(|entry| {
                         entry.str_at(&["name"]) == Some(name)

@@ -1,6 +1,7 @@
 //! FL-R011: several objects write one Secret.
 
 use ecow::eco_format;
+use link::internal::{catalog, written_keys};
 use link::{ClusterResourceRef, Export, Linked, ProducedBy};
 use model::Object;
 use yaml::Node;
@@ -18,24 +19,6 @@ pub(crate) const RULE: Rule = Rule {
     check,
 };
 
-/// The kinds other than ExternalSecret whose controller keeps the data of a Secret up to date.
-const SYNCED_KINDS: [&str; 8] = [
-    "BitwardenSecret",
-    "Certificate",
-    "DopplerSecret",
-    "OnePasswordItem",
-    "SealedSecret",
-    "SopsSecret",
-    "VaultDynamicSecret",
-    "VaultStaticSecret",
-];
-
-/// The annotations by which a Secret is handed over to Sealed Secrets.
-const SEALED_HANDOVER: [&str; 2] = [
-    "sealedsecrets.bitnami.com/managed",
-    "sealedsecrets.bitnami.com/patch",
-];
-
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let mut shared: Vec<_> = linked
         .exports
@@ -49,7 +32,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             report(target, &owners, true, sink);
         } else if target.item.kind() == "Secret" {
             let all = writers(exports, |export| writer(linked, export));
-            if is_contested(&all) {
+            if is_contested(linked, &all) {
                 report(target, &all, false, sink);
             }
         }
@@ -80,24 +63,9 @@ fn writer<'a>(linked: &'a Linked<'_>, export: &Export) -> Option<&'a Object> {
             keys(object).next().is_some()
                 && !link::apply_policy(object).shared
                 && !link::is_hook(object)
-                && !(SEALED_HANDOVER.iter()).any(|it| object.annotation(it) == Some("true"))
+                && !catalog(linked).is_handed_over(&object.node)
         }
-        ProducedBy::Derived(_) if linked.exclusive_owner(export).is_some() => {
-            object.node.str_at(&["spec", "refreshPolicy"]) != Some("CreatedOnce")
-                && !catalog::named(&object.node, "spec.refreshInterval")
-                    .is_some_and(|(it, _)| it.chars().all(|c| "0hms".contains(c)))
-        }
-        ProducedBy::Derived(_) => {
-            let patch = [
-                "spec",
-                "template",
-                "metadata",
-                "annotations",
-                SEALED_HANDOVER[1],
-            ];
-            SYNCED_KINDS.contains(&object.identity.kind.as_str())
-                && object.node.str_at(&patch) != Some("true")
-        }
+        ProducedBy::Derived(_) => written_keys(linked, object).is_some(),
         _ => false,
     };
     writes.then_some(object)
@@ -114,13 +82,14 @@ fn keys(secret: &Object) -> impl Iterator<Item = &str> {
         .filter_map(|entry| entry.key.as_str())
 }
 
-/// Whether the writers overwrite each other. cert-manager preserves the keys that are not its own.
-fn is_contested(writers: &[(&Object, &Export)]) -> bool {
+/// Whether the writers overwrite each other.
+fn is_contested(linked: &Linked<'_>, writers: &[(&Object, &Export)]) -> bool {
     match writers {
-        [(first, _), (second, export)]
-            if first.identity.kind == "Certificate" && export.how == ProducedBy::Manifest =>
+        [(object, _), (manifest, export)] | [(manifest, export), (object, _)]
+            if export.how == ProducedBy::Manifest =>
         {
-            keys(second).any(|key| matches!(key, "tls.crt" | "tls.key"))
+            let written = written_keys(linked, object);
+            written.is_some_and(|written| keys(manifest).any(|key| written.may_hold(key)))
         }
         _ => writers.len() > 1,
     }

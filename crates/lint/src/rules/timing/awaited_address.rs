@@ -18,19 +18,17 @@ pub(crate) const RULE: Rule = Rule {
     check,
 };
 
-/// The kinds that configure bare-metal load balancers.
-const POOLS: [(&str, &str); 4] = [
-    ("metallb.io", "IPAddressPool"),
-    ("cilium.io", "CiliumLoadBalancerIPPool"),
-    ("purelb.io", "ServiceGroup"),
-    ("loxilb.io", "LoxiLB"),
-];
-
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let components = || linked.world.components.iter();
+    let mut pools = link::internal::catalog(linked).address_pools();
     // An unrendered component may define an address pool.
     if components().any(|component| !component.is_rendered() && !component.suspended)
-        || components().any(|component| component.objects().iter().any(|object| is_pool(object)))
+        || pools.any(|pool| {
+            linked
+                .objects_of_kind(pool.group, pool.kind)
+                .next()
+                .is_some()
+        })
     {
         return;
     }
@@ -86,9 +84,4 @@ fn needs_address(object: &Object) -> bool {
         && text("type") == Some("LoadBalancer")
         && text("loadBalancerClass").is_none()
         && !has_own
-}
-
-fn is_pool(object: &Object) -> bool {
-    let Identity { group, kind, .. } = &object.identity;
-    POOLS.contains(&(group.as_str(), kind.as_str()))
 }
