@@ -7,7 +7,7 @@ use std::sync::{Arc, LazyLock};
 use config::internal::{Many, parse};
 use config::{Error, Producer};
 use kubeapi::Scope as ObjectScope;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::SourceMap;
 
 use crate::budget::Budget;
@@ -19,6 +19,7 @@ use crate::format::{
 };
 use crate::ineffective::Review;
 use crate::path::Template;
+use crate::runtime::tables::Tables;
 use crate::types::{GroupKind, Resource};
 
 /// The name and text of each file in `data`.
@@ -54,6 +55,7 @@ pub(crate) struct Layer {
     pub conventions: Vec<Convention>,
     pub adds_keys: Vec<String>,
     pub controllers: Vec<Controller>,
+    pub runtime: Tables,
     budget: Arc<Budget>,
 }
 
@@ -71,7 +73,10 @@ impl FromIterator<File> for Layer {
         let mut layer = Layer::default();
         for file in files {
             layer.add(file.kinds.into_iter().map(|it| it.value));
-            layer.controllers.extend(file.controllers);
+            layer
+                .controllers
+                .extend(file.controllers.into_iter().map(|it| it.value));
+            layer.runtime.append(file.runtime);
             for installation in file.installs {
                 layer.platforms.extend(Platform::of(&installation));
                 layer.installs.push(installation.value);
@@ -130,6 +135,7 @@ impl Catalog {
                 parsed.push(file);
             }
         }
+        check_feature_names(&parsed)?;
         Ok(BUILT_IN.with(Layer {
             budget,
             review,
@@ -246,6 +252,26 @@ impl Catalog {
     /// Whether the entries of the repository were given up, because they take too much work.
     pub fn is_exhausted(&self) -> bool {
         self.layers().any(|layer| layer.budget.is_exhausted())
+    }
+}
+
+/// Rejects a `without` that names no feature, because it would never apply.
+fn check_feature_names(files: &[File]) -> Result<(), Error> {
+    let own = files.iter().flat_map(|file| &file.controllers);
+    let controllers = own.map(|it| &it.value).chain(BUILT_IN.controllers());
+    let features = controllers.flat_map(|it| &it.features);
+    let known: FxHashSet<&String> = features.map(|it| &it.name).collect();
+    let entries = files.iter().flat_map(|file| &file.kinds);
+    let mut names = entries
+        .flat_map(|it| it.failures())
+        .flat_map(|it| &it.without);
+    match names.find(|name| !known.contains(&name.value)) {
+        Some(name) => Err(Error {
+            span: Some(name.span),
+            ..Error::new(format!("unknown feature `{}`", name.value))
+        }
+        .with_help("add it to the `features` of an item of `controllers`")),
+        None => Ok(()),
     }
 }
 

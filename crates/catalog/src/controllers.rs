@@ -1,4 +1,4 @@
-//! The API versions that the releases of a controller require.
+//! Controllers, and the API versions that their releases require.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,11 @@ use serde::Deserialize;
 use yaml::Node;
 
 use crate::catalog::Catalog;
-use crate::expression::{Expression, Scope};
+use crate::expression::{Expression, Scope, Use};
+use crate::features::Feature;
 use crate::format::{Group, KindName};
 
-/// A controller, and what its releases require of one API group.
+/// A controller, its features, and what its releases require of one API group.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub struct Controller {
@@ -23,8 +24,21 @@ pub struct Controller {
     images: Many<String>,
     #[serde(default)]
     charts: Many<String>,
-    group: Group,
+    /// The flag that names its configuration file.
+    pub file_flag: Option<String>,
+    /// The paths at which it looks for that file without the flag.
+    #[serde(default)]
+    pub files: Many<String>,
+    /// The subcommands with which its image runs another program.
+    #[serde(default)]
+    pub other_commands: Many<String>,
+    /// What it does only with certain settings.
+    #[serde(default)]
+    pub features: Vec<Feature>,
+    pub(crate) unknown: Option<Expression>,
+    group: Option<Group>,
     when: Option<Expression>,
+    #[serde(default)]
     releases: Vec<Releases>,
 }
 
@@ -48,7 +62,7 @@ struct Releases {
 
 #[derive(Debug, Deserialize)]
 #[serde(try_from = "String")]
-struct Range(Constraint);
+pub(crate) struct Range(Constraint);
 
 impl TryFrom<String> for Range {
     type Error = String;
@@ -76,6 +90,11 @@ impl Release {
     /// Reads the version of a chart. Returns `None` for a range.
     pub fn of_chart(version: &str) -> Option<Release> {
         Self::parse(version, true).filter(|_| !version.contains([' ', '|', ',']))
+    }
+
+    pub(crate) fn is_in(&self, versions: &Range, chart_versions: Option<&Range>) -> bool {
+        let Range(range) = chart_versions.filter(|_| self.is_chart).unwrap_or(versions);
+        range.check(&self.version)
     }
 
     fn parse(text: &str, is_chart: bool) -> Option<Release> {
@@ -133,7 +152,7 @@ impl Catalog {
 impl Controller {
     /// Returns the API group that its requirements are about.
     pub fn group(&self) -> &str {
-        &self.group.0
+        self.group.as_ref().map_or("", |group| &group.0)
     }
 
     /// Whether an image, without its tag, is this controller in any registry.
@@ -152,25 +171,16 @@ impl Controller {
     /// Returns the APIs that a release uses. `object` is its workload or HelmRelease, and
     /// `settings` is `self` in conditions.
     pub fn apis(&self, release: &Release, object: &Node, settings: &Node) -> Vec<RequiredApi<'_>> {
-        let scope = Scope {
-            object,
-            current: settings,
-            key: "",
-            kind: object.str_at(&["kind"]).unwrap_or_default(),
-            target: None,
-        };
+        let scope = scope(object, settings);
         let holds = |when: &Option<Expression>| when.iter().all(|it| it.holds(scope) == Some(true));
         let mut found = Vec::new();
         if !holds(&self.when) {
             return found;
         }
         for releases in &self.releases {
-            let of_chart = releases
-                .chart_versions
-                .as_ref()
-                .filter(|_| release.is_chart);
-            let Range(range) = of_chart.unwrap_or(&releases.versions);
-            if !range.check(&release.version) || !holds(&releases.when) {
+            if !release.is_in(&releases.versions, releases.chart_versions.as_ref())
+                || !holds(&releases.when)
+            {
                 continue;
             }
             for (demand, apis) in [
@@ -191,7 +201,32 @@ impl Controller {
         found
     }
 
-    pub(crate) fn conditions(&self) -> impl Iterator<Item = &Expression> {
-        (self.when.iter()).chain(self.releases.iter().flat_map(|it| &it.when))
+    pub(crate) fn expressions(&self) -> Vec<(&Expression, Use)> {
+        let mut conditions = vec![&self.when, &self.unknown];
+        conditions.extend(self.releases.iter().map(|it| &it.when));
+        conditions.extend(self.features.iter().map(|it| &it.when));
+        let conditions = conditions.into_iter().flatten();
+        let lists = self.features.iter().flat_map(|it| &it.namespaces);
+        conditions
+            .map(|it| (it, Use::Condition))
+            .chain(lists.map(|it| (it, Use::Keys)))
+            .collect()
+    }
+
+    /// Whether it has `releases` without the `group` that they are about.
+    pub(crate) fn lacks_group(&self) -> bool {
+        !self.releases.is_empty() && self.group.is_none()
+    }
+}
+
+/// Returns the variables for the conditions of an installation.
+pub(crate) fn scope<'a>(object: &'a Node, settings: &'a Node) -> Scope<'a> {
+    Scope {
+        object,
+        current: settings,
+        key: "",
+        kind: object.str_at(&["kind"]).unwrap_or_default(),
+        namespace: settings.str_at(&["namespace"]).unwrap_or_default(),
+        target: None,
     }
 }

@@ -9,23 +9,9 @@ use crate::copies::{self, copies};
 use crate::expression::{Scope, applies};
 use crate::fields::{map_keys, name_of, named};
 use crate::format::{Creation, Destination, Entry, Selection};
+use crate::obstacles;
 use crate::path::{Value, select};
 use crate::types::{Created, GroupKind, Keys, Namespaces, Resource, ValueSource};
-
-/// Suffixes of kinds that configure something else, and create no Secret, ConfigMap, Service or
-/// ServiceAccount for other workloads.
-const PASSIVE_KINDS: &[&str] = &[
-    "Backup",
-    "Dashboard",
-    "Grant",
-    "Policy",
-    "Probe",
-    "Restore",
-    "Route",
-    "Rule",
-    "Schedule",
-    "Scrape",
-];
 
 /// A created object, with the declaration and the values that it follows from.
 struct Product<'a> {
@@ -45,6 +31,16 @@ impl Product<'_> {
 
 impl Catalog {
     fn products<'a>(
+        &'a self,
+        object: Resource<'a>,
+        list: fn(&Entry) -> &[Creation],
+    ) -> Vec<Product<'a>> {
+        let mut products = self.requested_products(object, list);
+        products.retain(|it| it.created.is_possible());
+        products
+    }
+
+    fn requested_products<'a>(
         &'a self,
         object: Resource<'a>,
         list: fn(&Entry) -> &[Creation],
@@ -73,8 +69,12 @@ impl Catalog {
                     && entry.spend(RESULT * rule.name.len().max(1))
                 {
                     let all = self.create(object, rule, value.node, kind).into_iter();
+                    let obstacles = obstacles::find(&rule.fails, scope);
                     products.extend(all.map(|created| Product {
-                        created,
+                        created: Created {
+                            obstacles: obstacles.clone(),
+                            ..created
+                        },
                         rule,
                         scope,
                     }));
@@ -117,6 +117,7 @@ impl Catalog {
                 name: name.clone(),
                 namespaces: namespaces.clone(),
                 span,
+                obstacles: Vec::new(),
             })
         };
         names.into_iter().flat_map(in_each).collect()
@@ -125,15 +126,25 @@ impl Catalog {
     /// Returns the objects that controllers create for an object, including copies in other
     /// namespaces.
     pub fn creates(&self, object: Resource<'_>) -> Vec<Created> {
+        let mut created = self.requests(object);
+        created.retain(Created::is_possible);
+        created
+    }
+
+    /// Like [`Self::creates`], including the objects that an obstacle prevents.
+    pub fn requests(&self, object: Resource<'_>) -> Vec<Created> {
         if let Some(kind) = stored_kind(object) {
             let annotations = object.node.path(&["metadata", "annotations"]);
-            return annotations.map_or_else(Vec::new, |all| copies(all, kind, object.name));
+            return annotations.map_or_else(Vec::new, |all| copies(self, all, kind, object.name));
         }
-        let products = self.products(object, |entry| &entry.creates);
+        let products = self.requested_products(object, |entry| &entry.creates);
         let mut copied = Vec::new();
         for Product { created, rule, .. } in products.iter().filter(|it| it.created.has_keys()) {
-            for annotations in copies::inherited(object, &rule.annotations_from) {
-                copied.extend(copies(&annotations, created.kind, &created.name));
+            for annotations in copies::inherited(self, object, &rule.annotations_from) {
+                for mut copy in copies(self, &annotations, created.kind, &created.name) {
+                    copy.obstacles.clone_from(&created.obstacles);
+                    copied.push(copy);
+                }
             }
         }
         let created = products.into_iter().map(|product| product.created);
@@ -154,7 +165,9 @@ impl Catalog {
 
     /// Whether the operator of a custom resource may create objects that the catalog does not list.
     pub fn may_create_undescribed(&self, object: Resource<'_>) -> bool {
-        !PASSIVE_KINDS.iter().any(|end| object.kind.ends_with(end))
+        !self
+            .table(|it| &it.kinds_without_objects)
+            .any(|end| object.kind.ends_with(end.as_str()))
             && !self.has(object, |entry| entry.complete)
     }
 

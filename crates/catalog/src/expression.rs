@@ -28,6 +28,7 @@ pub(crate) struct Scope<'a> {
     pub current: &'a Node,
     pub key: &'a str,
     pub kind: &'a str,
+    pub namespace: &'a str,
     pub target: Option<&'a Node>,
 }
 
@@ -54,6 +55,7 @@ impl Expression {
         let env = Env::kubernetes(34)
             .variable("object", Decl::dynamic())
             .variable("self", Decl::dynamic())
+            .variable("ns", Decl::string())
             .variable("key", Decl::string())
             .variable("kind", Decl::string());
         match has_target {
@@ -91,9 +93,15 @@ impl Expression {
             return Err(EvalError::Undecided);
         };
         let target = scope.target.map(cel::Value::from_node);
+        let namespace = if yaml::unknown::contains(scope.namespace) {
+            cel::Value::Unknown
+        } else {
+            cel::Value::String(scope.namespace.into())
+        };
         let evaluation = program.eval(&[
             ("object", cel::Value::from_node(scope.object)),
             ("self", cel::Value::from_node(scope.current)),
+            ("ns", namespace),
             ("key", cel::Value::String(scope.key.into())),
             ("kind", cel::Value::String(scope.kind.into())),
             ("target", target.unwrap_or(cel::Value::Unknown)),
@@ -114,22 +122,25 @@ impl Expression {
     }
 
     /// Evaluates a list of strings. Returns `None` for any other result.
-    pub fn strings(&self, scope: Scope<'_>) -> Option<Vec<EcoString>> {
+    pub fn unchecked_strings(&self, scope: Scope<'_>) -> Option<Vec<EcoString>> {
         let cel::Value::List(list) = self.eval(scope).ok()? else {
             return None;
         };
+        let items = list.items().iter();
+        items.map(|item| item.as_str().map(Into::into)).collect()
+    }
+
+    /// Like [`Self::unchecked_strings`], for strings that may be printed.
+    pub fn strings(&self, scope: Scope<'_>) -> Option<Vec<EcoString>> {
+        let strings = self.unchecked_strings(scope)?;
         // Findings print the strings, and a secret that an expression has changed is not redacted.
         let mut written = FxHashSet::default();
         if self.budget.get().is_some() {
             collect_strings(scope.object, &mut written);
         }
-        let is_safe = |text: &&str| {
-            written.is_empty() || written.contains(text) || self.source.contains(text)
-        };
-        let items = list.items().iter();
-        items
-            .map(|item| item.as_str().filter(is_safe).map(Into::into))
-            .collect()
+        let is_safe =
+            |text: &str| written.is_empty() || written.contains(text) || self.source.contains(text);
+        strings.iter().all(|it| is_safe(it)).then_some(strings)
     }
 }
 
@@ -164,6 +175,7 @@ impl<'a> Scope<'a> {
             current: object.node,
             key: "",
             kind: object.kind,
+            namespace: object.namespace,
             target: None,
         }
     }

@@ -12,9 +12,12 @@ use serde::de::{self, Deserializer, MapAccess, Visitor};
 
 use crate::budget::Budget;
 use crate::controllers::Controller;
+use crate::embedded::TypedString;
 use crate::expression::{Expression, Use};
+use crate::obstacles::{Failure, Omission};
 use crate::operands::Pods;
 use crate::path::{Path, Template};
+use crate::runtime::tables::Tables;
 use crate::types::GroupKind;
 
 /// The only version of the format.
@@ -40,7 +43,9 @@ pub(crate) struct File {
     #[serde(default)]
     pub adds_keys: Many<String>,
     #[serde(default)]
-    pub controllers: Vec<Controller>,
+    pub controllers: Vec<Spanned<Controller>>,
+    #[serde(default)]
+    pub runtime: Tables,
 }
 
 /// The facts about some kinds of one API group.
@@ -69,12 +74,23 @@ pub(crate) struct Entry {
     pub mentions: Vec<Spanned<LinkRule>>,
     pub allows: Option<Selection>,
     pub pods: Option<Pods>,
+    #[serde(default)]
+    pub pod_templates: Many<Path>,
+    #[serde(default)]
+    pub strings: Vec<TypedString>,
     pub cluster_scoped: Option<bool>,
     pub data: Option<bool>,
     #[serde(default)]
     pub describes_storage: bool,
     #[serde(default)]
     pub deletes_created: bool,
+    #[serde(default)]
+    pub leaves_created: bool,
+    #[serde(default)]
+    pub writes: Many<String>,
+    #[serde(default)]
+    pub owns_created: bool,
+    pub generates: Option<Expression>,
     #[serde(default)]
     pub finalizer: bool,
     #[serde(default)]
@@ -104,6 +120,8 @@ pub(crate) struct Creation {
     pub keys_from: Option<Expression>,
     #[serde(default)]
     pub annotations_from: Many<Path>,
+    #[serde(default)]
+    pub fails: Vec<Failure>,
 }
 
 /// CRDs that a controller creates for an object.
@@ -151,17 +169,14 @@ pub(crate) struct LinkRule {
     pub grant: bool,
     #[serde(default)]
     pub fails: Vec<Failure>,
+    #[serde(default)]
+    pub omits: Vec<Omission>,
+    pub joined: Option<String>,
+    #[serde(default)]
+    pub once: bool,
     pub effect: Option<String>,
     pub severity: Option<Severity>,
     pub role: Option<Role>,
-}
-
-/// A condition under which a reference fails although its target exists.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Failure {
-    pub when: Expression,
-    pub because: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
@@ -355,7 +370,14 @@ impl<'de> Deserialize<'de> for Destination {
 }
 
 impl Entry {
-    fn rules(&self) -> impl Iterator<Item = &Spanned<LinkRule>> {
+    /// Iterates over the `fails` of all items.
+    pub fn failures(&self) -> impl Iterator<Item = &Failure> {
+        let creations = self.creates.iter().chain(&self.may_create);
+        let creations = creations.chain(&self.merges).flat_map(|it| &it.fails);
+        creations.chain(self.rules().flat_map(|it| &it.fails))
+    }
+
+    pub fn rules(&self) -> impl Iterator<Item = &Spanned<LinkRule>> {
         self.needs.iter().chain(&self.refers).chain(&self.mentions)
     }
 
@@ -373,12 +395,12 @@ impl Entry {
                 Some(Destination::Selected(selected)) => selection(selected),
                 _ => 0,
             };
-            let each = it.name.len() + it.annotations_from.len() + namespaces + 1;
+            let each = it.name.len() + it.annotations_from.len() + it.fails.len() + namespaces + 1;
             (it.field.len().max(1) * it.kind.len()).saturating_mul(each)
         });
         let rules = self
             .rules()
-            .map(|it| it.field.len() * (it.kind.len() + it.keys.len() + 1));
+            .map(|it| it.field.len() * (it.kind.len() + it.keys.len() + it.fails.len() + 1));
         (creations
             .chain(rules)
             .chain(
@@ -386,6 +408,8 @@ impl Entry {
                     .iter()
                     .map(|it| it.groups.len() + it.kinds.len() + 1),
             )
+            .chain([self.pod_templates.len()])
+            .chain(self.strings.iter().map(|it| it.field.len()))
             .chain(self.pods.iter().map(|pods| pods.labels.len()))
             .chain(self.allows.iter().map(selection)))
         .fold(1, usize::saturating_add)
@@ -393,15 +417,21 @@ impl Entry {
 
     /// Returns all expressions of the entry.
     fn expressions(&self) -> Vec<(&Expression, Use)> {
-        let mut conditions = vec![&self.when, &self.unless];
+        let mut conditions = vec![&self.when, &self.unless, &self.generates];
         let mut all = Vec::new();
         for creation in (self.creates.iter().chain(&self.may_create)).chain(&self.merges) {
             conditions.extend([&creation.when, &creation.unless]);
+            conditions.extend(creation.fails.iter().map(|it| &it.when));
             all.extend(creation.keys_from.iter().map(|it| (it, Use::Keys)));
+        }
+        for rule in &self.strings {
+            conditions.extend([&rule.when, &rule.unless]);
         }
         for rule in self.rules() {
             conditions.extend([&rule.when, &rule.unless]);
-            all.extend(rule.fails.iter().map(|it| (&it.when, Use::Failure)));
+            let failures = rule.fails.iter().flat_map(|it| &it.when);
+            let omissions = rule.omits.iter().map(|it| &it.when);
+            all.extend(failures.chain(omissions).map(|it| (it, Use::Failure)));
         }
         all.extend((conditions.into_iter().flatten()).map(|it| (it, Use::Condition)));
         all
@@ -421,8 +451,15 @@ impl File {
                 "this release reads version {VERSION}; upgrade fluxlint"
             )));
         }
-        let mut conditions = self.controllers.iter().flat_map(Controller::conditions);
-        conditions.try_for_each(|it| it.check(Use::Condition, budget))?;
+        for controller in &self.controllers {
+            if controller.lacks_group() {
+                let message = "a controller with `releases` needs a `group`".into();
+                return Err(error(message, controller.span));
+            }
+            for (expression, usage) in controller.expressions() {
+                expression.check(usage, budget)?;
+            }
+        }
         for Spanned {
             value: platform, ..
         } in &mut self.platforms
@@ -433,6 +470,13 @@ impl File {
             entry.meter = Some((budget.clone(), entry.weight()));
             (entry.expressions().into_iter())
                 .try_for_each(|(it, usage)| it.check(usage, budget))?;
+            if let Some(failure) = entry
+                .failures()
+                .find(|it| it.when.is_none() && it.without.is_none())
+            {
+                let message = "an item of `fails` needs `when` or `without`".into();
+                return Err(error(message, failure.because.span));
+            }
             let has_keys = |kind: &Kind| matches!(kind.0.kind, "Secret" | "ConfigMap");
             let mut keyed = entry.rules().filter(|rule| !rule.keys.is_empty());
             if let Some(rule) = keyed.find(|rule| !rule.kind.iter().any(has_keys)) {

@@ -9,6 +9,7 @@ use crate::catalog::Catalog;
 use crate::expression::{Scope, applies};
 use crate::fields::{name_of, named};
 use crate::format::{Entry, Kind, LinkRule, Role, Severity};
+use crate::obstacles::{self, Obstacle};
 use crate::path::{Value, select};
 use crate::references::{Part, Usage};
 use crate::types::{Namespaces, Purpose, Resource};
@@ -50,6 +51,8 @@ pub struct Link<'a> {
     pub usage: Option<Usage>,
     /// The keys, port or listener that the target must have.
     pub parts: Vec<Part>,
+    /// Whether a joined name has turned out to be that of its target alone.
+    pub lacks_namespace: bool,
     rule: &'a LinkRule,
     scope: Scope<'a>,
 }
@@ -65,7 +68,7 @@ impl<'a> Link<'a> {
 
     /// Whether the object works in part without the target.
     pub fn is_tolerated(&self) -> bool {
-        self.rule.severity == Some(Severity::Warning)
+        self.rule.severity == Some(Severity::Warning) || self.rule.once
     }
 
     /// Returns the symptom in a cluster.
@@ -73,15 +76,55 @@ impl<'a> Link<'a> {
         self.rule.effect.as_deref()
     }
 
-    /// Returns why the reference fails with this manifest of its target, as a predicate.
-    pub fn failure(&self, target: &Node) -> Option<&'a str> {
+    /// Whether the target is read only while the object is created.
+    pub fn is_read_once(&self) -> bool {
+        self.rule.once
+    }
+
+    /// Whether a setting of a controller can make the reference fail.
+    pub fn depends_on_feature(&self) -> bool {
+        self.rule.fails.iter().any(|it| it.without.is_some())
+    }
+
+    /// Whether the name is written as `namespace-name`, which only the existing objects can divide.
+    pub fn is_joined(&self) -> bool {
+        self.rule.joined.is_some()
+    }
+
+    /// Iterates over the API groups in which the target may be.
+    pub fn groups(&self) -> impl Iterator<Item = &'static str> {
+        self.rule.kind.iter().map(|kind| kind.0.group)
+    }
+
+    /// Returns why the reference fails, as predicates of the target. `target` is its manifest.
+    pub fn obstacles(&self, target: Option<&Node>) -> Vec<Obstacle> {
+        obstacles::find(
+            &self.rule.fails,
+            Scope {
+                target,
+                ..self.scope
+            },
+        )
+    }
+
+    /// Returns the keys that the object does not write with this manifest of the target.
+    pub fn omitted_keys(&self, target: &Node) -> Vec<(EcoString, Obstacle)> {
         let scope = Scope {
             target: Some(target),
             ..self.scope
         };
-        let mut failures = self.rule.fails.iter();
-        let failure = failures.find(|failure| failure.when.holds(scope) == Some(true))?;
-        Some(&failure.because)
+        let mut found = Vec::new();
+        for omission in &self.rule.omits {
+            if omission.when.holds(scope) == Some(true) {
+                found.extend(
+                    omission
+                        .keys
+                        .iter()
+                        .map(|key| (key.into(), omission.obstacle())),
+                );
+            }
+        }
+        found
     }
 
     /// Returns the reason for a need, which follows from the kind of its target.
@@ -101,6 +144,38 @@ impl Catalog {
     /// Returns the declared references of an object. Those of pods to Secrets, ConfigMaps and
     /// ServiceAccounts are in [`crate::references`].
     pub fn links<'a>(&'a self, object: Resource<'a>, scopes: Scopes<'_>) -> Vec<Link<'a>> {
+        let mut links = self.all_links(object, scopes);
+        links.retain(|link| {
+            let is_condition = link.strength == Strength::Mention && link.depends_on_feature();
+            !is_condition && !link.is_joined()
+        });
+        links
+    }
+
+    /// Whether the keys that an object writes can depend on the target of a reference.
+    pub fn may_omit_keys(&self, object: Resource<'_>) -> bool {
+        let entries = self.entries_of(object.group, object.kind);
+        entries
+            .flat_map(Entry::rules)
+            .any(|rule| !rule.omits.is_empty())
+    }
+
+    /// Like [`Self::links`], including those that mean something only with the whole cluster.
+    pub fn all_links<'a>(&'a self, object: Resource<'a>, scopes: Scopes<'_>) -> Vec<Link<'a>> {
+        let mut links = self.own_links(object, scopes);
+        for node in self.pod_templates(object) {
+            let pod = Resource {
+                group: "",
+                kind: "Pod",
+                node,
+                ..object
+            };
+            links.extend(self.own_links(pod, scopes));
+        }
+        links
+    }
+
+    fn own_links<'a>(&'a self, object: Resource<'a>, scopes: Scopes<'_>) -> Vec<Link<'a>> {
         let lists = |entry: &'a Entry| {
             [
                 (Strength::Need, &entry.needs),
@@ -114,8 +189,12 @@ impl Catalog {
             for (strength, rules) in lists(entry) {
                 for rule in rules {
                     let values = select(&rule.field, object).into_iter();
-                    let found =
-                        values.filter_map(|it| link(object, (entry, rule), it, strength, scopes));
+                    let found = values.flat_map(|value| {
+                        let names = names(object, entry, rule, value.node).into_iter();
+                        names.filter_map(move |name| {
+                            link(object, rule, (value, name), strength, scopes)
+                        })
+                    });
                     links.extend(found.take_while(|it| entry.spend(RESULT * (it.parts.len() + 1))));
                 }
             }
@@ -152,21 +231,40 @@ impl Catalog {
     }
 }
 
+/// Returns the names in the value of a field.
+fn names(
+    object: Resource<'_>,
+    entry: &Entry,
+    rule: &LinkRule,
+    node: &Node,
+) -> Vec<(EcoString, Span)> {
+    let written = match &rule.name {
+        Some(template) => template.expand(object, node),
+        None => name_of(node),
+    };
+    let Some((text, span)) = written else {
+        return Vec::new();
+    };
+    // A repository's entry could read a secret, and half of one is not redacted.
+    if entry.meter.is_some() && (text.contains('/') || rule.joined.is_some()) {
+        return Vec::new();
+    }
+    let Some(suffix) = &rule.joined else {
+        return vec![(text, span)];
+    };
+    let names = text
+        .split(',')
+        .filter_map(|it| it.trim().strip_suffix(suffix));
+    names.map(|name| (name.into(), span)).collect()
+}
+
 fn link<'a>(
     object: Resource<'a>,
-    (entry, rule): (&Entry, &'a LinkRule),
-    Value { key, node }: Value<'a>,
+    rule: &'a LinkRule,
+    (Value { key, node }, name): (Value<'a>, (EcoString, Span)),
     strength: Strength,
     scopes: Scopes<'_>,
 ) -> Option<Link<'a>> {
-    let name = match &rule.name {
-        Some(template) => template.expand(object, node)?,
-        None => name_of(node)?,
-    };
-    // A repository's entry could read a secret, and half of one is not redacted.
-    if entry.meter.is_some() && name.0.contains('/') {
-        return None;
-    }
     let namespace = match &rule.namespace {
         Some(template) => template.expand(object, node),
         None => named(node, "namespace"),
@@ -209,6 +307,7 @@ fn link<'a>(
             strength
         },
         usage,
+        lacks_namespace: false,
         rule,
         scope: Scope {
             current: node,

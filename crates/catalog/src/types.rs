@@ -3,6 +3,8 @@
 use ecow::EcoString;
 use yaml::{Node, Span};
 
+use crate::obstacles::Obstacle;
+
 /// A Kubernetes object to look up.
 #[derive(Clone, Copy, Debug)]
 pub struct Resource<'a> {
@@ -48,6 +50,9 @@ pub struct Created {
     pub namespaces: Namespaces,
     /// The value that causes it.
     pub span: Span,
+    /// What may prevent its creation.
+    #[doc(hidden)]
+    pub obstacles: Vec<Obstacle>,
 }
 
 impl Created {
@@ -58,7 +63,13 @@ impl Created {
             name,
             namespaces: Namespaces::one_or_all(namespace),
             span,
+            obstacles: Vec::new(),
         }
+    }
+
+    /// Whether a controller with all features creates it.
+    pub(crate) fn is_possible(&self) -> bool {
+        self.obstacles.iter().all(|it| it.without.is_some())
     }
 
     pub(crate) fn has_keys(&self) -> bool {

@@ -42,6 +42,14 @@ fn a_malformed_entry_is_an_error_with_its_line() {
             "creates: [{kind: Secret, namespace: {name: a}}]",
             "unknown key `name`",
         ),
+        (
+            "creates: [{kind: Secret, fails: [{because: a}]}]",
+            "an item of `fails` needs",
+        ),
+        (
+            "creates: [{kind: Secret, fails: [{without: a, because: b}]}]",
+            "unknown feature `a`",
+        ),
         ("when: spec.enabled", "invalid CEL expression"),
         ("when: target.spec.enabled", "invalid CEL expression"),
         (

@@ -55,7 +55,11 @@ fn links(kind: &str, spec: &str, expected: &[&str]) {
 /// Whether the only link of an object fails with a target.
 #[track_caller]
 fn fails(kind: &str, spec: &str, target: &str) -> bool {
-    let found = map_links(kind, spec, |link| link.failure(&parse(target)).is_some());
+    let found = map_links(kind, spec, |link| {
+        link.obstacles(Some(&parse(target)))
+            .iter()
+            .any(|it| it.without.is_none())
+    });
     assert_eq!(found.len(), 1);
     found[0]
 }

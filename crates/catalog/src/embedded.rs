@@ -1,0 +1,95 @@
+//! Pod templates and strings with a syntax, which objects embed.
+
+use config::internal::Many;
+use ecow::EcoString;
+use serde::Deserialize;
+use yaml::Node;
+
+use crate::budget::RESULT;
+use crate::catalog::Catalog;
+use crate::expression::{Expression, Scope, applies};
+use crate::path::{Path, Value, select};
+use crate::types::Resource;
+
+/// The language of a string.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Syntax {
+    /// A JSON document.
+    Json,
+    /// YAML documents.
+    Yaml,
+    /// A TOML document.
+    Toml,
+    /// A Prometheus query.
+    #[serde(rename = "promql")]
+    PromQl,
+    /// A cron schedule that starts with the minute.
+    Schedule,
+    /// A cron schedule that starts with the second.
+    ScheduleWithSeconds,
+    /// A regular expression of Go.
+    Regex,
+    /// A reference to a container image.
+    Image,
+    /// A URL.
+    Url,
+    /// An `oci://` URL.
+    OciUrl,
+    /// A host with a port.
+    HostPort,
+    /// A range of IP addresses.
+    Cidr,
+}
+
+/// An item of an entry's `strings`.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct TypedString {
+    pub field: Many<Path>,
+    syntax: Syntax,
+    pub when: Option<Expression>,
+    pub unless: Option<Expression>,
+}
+
+impl Catalog {
+    /// Returns the complete PodTemplateSpecs of a custom resource.
+    pub fn pod_templates<'a>(&self, object: Resource<'a>) -> Vec<&'a Node> {
+        let mut found: Vec<&Node> = Vec::new();
+        for entry in self.entries(object, false, |entry| !entry.pod_templates.is_empty()) {
+            for Value { node, .. } in select(&entry.pod_templates, object) {
+                // A repository's entry may repeat a built-in one.
+                if entry.spend(RESULT)
+                    && node.path(&["spec", "containers"]).is_some()
+                    && !found.iter().any(|known| std::ptr::eq(*known, node))
+                {
+                    found.push(node);
+                }
+            }
+        }
+        found
+    }
+
+    /// Returns the strings of an object that have a syntax, each with the key of its field.
+    pub fn typed_strings<'a>(&self, object: Resource<'a>) -> Vec<(Syntax, EcoString, &'a Node)> {
+        let mut found = Vec::new();
+        for entry in self.entries(object, false, |entry| !entry.strings.is_empty()) {
+            for rule in &entry.strings {
+                for Value { key, node } in select(&rule.field, object) {
+                    let scope = Scope {
+                        current: node,
+                        key,
+                        ..Scope::of(object)
+                    };
+                    if node.as_str().is_some()
+                        && applies(&rule.when, &rule.unless, scope) == Some(true)
+                        && entry.spend(RESULT)
+                    {
+                        found.push((rule.syntax, key.into(), node));
+                    }
+                }
+            }
+        }
+        found
+    }
+}
