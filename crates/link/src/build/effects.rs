@@ -7,10 +7,14 @@ use catalog::{Created, pods};
 use model::Object;
 use model::internal::Summary;
 
+use crate::build::installations;
 use crate::types::{is_custom, resource};
 
 /// The effects of one object.
 pub(crate) struct Effects {
+    /// Whether it runs a controller of the catalog.
+    pub runs_controller: bool,
+    /// The objects that it requests, including those that an obstacle prevents.
     pub created: Vec<Created>,
     /// The objects to which it adds keys.
     pub merged: Vec<Created>,
@@ -29,7 +33,8 @@ pub(crate) fn of(summary: &Summary, catalog: &Catalog) -> BuildEffects {
     let effects = |object: &Arc<Object>| {
         let resource = resource(object);
         Effects {
-            created: catalog.creates(resource),
+            created: catalog.requests(resource),
+            runs_controller: installations::runs_controller(object, catalog),
             merged: catalog.merges(resource),
             possible: catalog.may_create(resource),
             is_undescribed: is_custom(resource.group) && catalog.may_create_undescribed(resource),

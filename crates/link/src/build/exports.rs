@@ -11,11 +11,12 @@ use model::{Component, Object, ObjectId, RenderedEntrypoint};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::build::effects::{BuildEffects, Effects};
+use crate::build::installations::{Installation, Search};
 use crate::build::namespaces::NamespaceLabels;
 use crate::build::rbac::Permissions;
 use crate::types::{
     ClusterResourceRef, CrdExport, Export, KindKey, NameKey, Phase, ProducedBy, ResourceRef,
-    core_object, field_span, health_targets, is_early, object_id, object_span,
+    Withheld, core_object, field_span, health_targets, is_early, object_id, object_span,
 };
 
 /// A copy in every namespace that a pattern allows.
@@ -56,6 +57,9 @@ pub struct Exports {
     bound_principals: FxHashSet<NameKey>,
     /// The ExternalSecrets that add keys to a Secret of each name.
     pub(crate) mergers: FxHashMap<NameKey, Vec<ObjectId>>,
+    pub(crate) installations: Vec<Installation>,
+    /// The objects that are requested and not created, by name.
+    withheld: FxHashMap<NameKey, Vec<(Created, Withheld)>>,
     pub(crate) permissions: Permissions,
     /// The namespaces in `by_resource`, collected on first use.
     created_namespaces: std::sync::OnceLock<Vec<ClusterResourceRef>>,
@@ -69,6 +73,7 @@ impl Exports {
         catalog: Catalog,
         summaries: &[Arc<Summary>],
         effects: &[BuildEffects],
+        values: &[Option<yaml::Node>],
     ) -> Exports {
         let mut exports = Exports {
             catalog,
@@ -82,6 +87,24 @@ impl Exports {
                 for at in ranked.iter().copied() {
                     let component = &world.components[at];
                     exports.add_component(at, component, &summaries[at], &effects[at], &namespaces);
+                }
+                let search = Search {
+                    world,
+                    exports: &exports,
+                };
+                exports.installations = search.run(ranked, effects, values);
+                for at in ranked.iter().copied() {
+                    for (position, _) in summaries[at].applied() {
+                        let created = effects[at][position].created.iter();
+                        for created in created.filter(|it| !it.obstacles.is_empty()) {
+                            exports.add_request(
+                                object_id(at, position),
+                                &world.components[at],
+                                created,
+                                &namespaces,
+                            );
+                        }
+                    }
                 }
             },
             || Permissions::of(world, ranked),
@@ -265,31 +288,68 @@ impl Exports {
         }: &Effects,
         namespaces: &NamespaceLabels,
     ) {
-        let (cluster, identity) = (
-            &component.cluster,
-            &component.objects()[id.index()].identity,
-        );
         for secret in merged {
-            let key = NameKey::new(cluster, &secret.name);
+            let key = NameKey::new(&component.cluster, &secret.name);
             self.mergers.entry(key).or_default().push(id);
+        }
+        // The others wait until the manifests have shown the settings of the controllers.
+        for created in created.iter().filter(|it| it.obstacles.is_empty()) {
+            self.add_request(id, component, created, namespaces);
+        }
+    }
+
+    /// Records a resource that an object requests, as created or as withheld.
+    fn add_request(
+        &mut self,
+        id: ObjectId,
+        component: &Component,
+        created: &Created,
+        namespaces: &NamespaceLabels,
+    ) {
+        let cluster = &component.cluster;
+        let identity = &component.objects()[id.index()].identity;
+        let export = Export {
+            component: id.component().index(),
+            phase: Phase::Applied,
+            how: ProducedBy::Derived(identity.kind.clone()),
+            object: Some(id.index()),
+            span: created.span,
+        };
+        let mut created = created.clone();
+        if let Some(hindrance) = self.hindrance(&created.obstacles, cluster, &identity.namespace) {
+            if let Namespaces::Selected { selectors, names } = &mut created.namespaces {
+                *names = Vec::from_iter(namespaces.selected(cluster, selectors, names));
+            }
+            let key = NameKey::new(cluster, &created.name);
+            let known = self.withheld.entry(key).or_default();
+            return known.push((created, Withheld { export, hindrance }));
         }
         // cert-manager creates the Secrets of an Ingress or Gateway.
         let is_own = !matches!(
             identity.group.as_str(),
             "" | "networking.k8s.io" | catalog::GATEWAY_GROUP
         );
-        self.creators
-            .extend((is_own && !created.is_empty()).then_some(id));
-        for created in created {
-            let export = Export {
-                component: id.component().index(),
-                phase: Phase::Applied,
-                how: ProducedBy::Derived(identity.kind.clone()),
-                object: Some(id.index()),
-                span: created.span,
-            };
-            self.add_created(cluster, created.clone(), namespaces, export);
-        }
+        self.creators.extend(is_own.then_some(id));
+        self.add_created(cluster, created, namespaces, export);
+    }
+
+    /// Returns why an object that requests a resource does not create it.
+    pub(crate) fn withheld(&self, resource: &ClusterResourceRef) -> Option<&Withheld> {
+        let (item, (namespace, name)) = (&resource.item, resource.item.namespaced_name());
+        let namesakes = self.withheld.get(&NameKey::new(&resource.cluster, name))?;
+        let found = namesakes.iter().find(|(created, _)| {
+            created.kind.kind == item.kind()
+                && item.object_group() == Some(created.kind.group)
+                && created.namespaces.includes(namespace)
+        });
+        Some(&found?.1)
+    }
+
+    /// Whether a resource is withheld by mistake. An object that merges keys into it expects
+    /// something else to create it.
+    pub(crate) fn is_expected(&self, resource: &ClusterResourceRef) -> bool {
+        let key = NameKey::new(&resource.cluster, resource.item.namespaced_name().1);
+        self.withheld(resource).is_some() && !self.mergers.contains_key(&key)
     }
 
     fn add_binding(&mut self, cluster: &EcoString, binding: &Object, export: &Export) {

@@ -25,10 +25,9 @@ pub(crate) const RULE: Rule = Rule {
 const MIN_CRDS: usize = 3;
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let controllers: Vec<_> = link::internal::catalog(linked).controllers().collect();
     let mut reported = BTreeSet::new();
     let mut completeness = BTreeMap::new();
-    for installed in installed::find(linked, &controllers) {
+    for installed in installed::find(linked) {
         let (cluster, group) = (installed.cluster, installed.controller.group());
         let is_complete = *(completeness.entry((cluster, group)))
             .or_insert_with(|| has_all_crds(linked, cluster, group));

@@ -1,0 +1,263 @@
+//! Finds the controllers of the catalog among workloads and unrendered releases.
+
+use std::sync::{Arc, OnceLock};
+
+use catalog::SOURCE_GROUP;
+use catalog::internal::{Catalog, Controller, Coverage, Obstacle, Release};
+use ecow::{EcoString, eco_format};
+use model::{Component, Container, HelmReleaseSpec, Object, RenderedEntrypoint, Spec, State};
+use yaml::{Node, Span};
+
+use crate::build::effects::BuildEffects;
+use crate::build::exports::Exports;
+use crate::build::settings;
+use crate::types::{ClusterResourceRef, Hindrance, ProducedBy, ResourceRef};
+
+/// A container or unrendered release that runs a controller.
+#[derive(Clone, Debug)]
+pub struct Installation {
+    /// The controller, by index in [`Catalog::controllers`].
+    pub controller: usize,
+    /// The version, if it is pinned.
+    pub release: Option<Release>,
+    /// The component, by index.
+    pub component: usize,
+    /// The cluster in which it runs.
+    pub cluster: EcoString,
+    /// The location of the version.
+    pub span: Span,
+    /// Its workload or HelmRelease.
+    pub object: Arc<Node>,
+    /// `self` in conditions.
+    pub settings: Node,
+    /// Whether something that cannot be read may change the settings.
+    is_uncertain: bool,
+    /// The result for each feature of the controller.
+    coverage: Vec<OnceLock<Coverage>>,
+}
+
+/// Whether a container of an object has the image of a controller.
+pub(crate) fn runs_controller(object: &Object, catalog: &Catalog) -> bool {
+    let mut images = Container::all(object).filter_map(image);
+    images.any(|(repository, ..)| catalog.controllers().any(|it| it.has_image(repository)))
+}
+
+/// Returns the repository, tag and location of a long-running container's image.
+fn image(container: Container<'_>) -> Option<(&str, &str, Span)> {
+    let node = container.node.get("image").filter(|_| !container.is_init)?;
+    let name = node.text()?.split('@').next()?;
+    let tagged = name.rsplit_once(':').filter(|(_, tag)| !tag.contains('/'));
+    let (repository, tag) = tagged.unwrap_or((name, ""));
+    Some((repository, tag, node.span))
+}
+
+/// The inputs of the search. `exports` must have all manifests.
+pub(crate) struct Search<'a> {
+    pub world: &'a RenderedEntrypoint,
+    pub exports: &'a Exports,
+}
+
+impl<'a> Search<'a> {
+    pub fn run(
+        &self,
+        ranked: &[usize],
+        effects: &[BuildEffects],
+        values: &[Option<Node>],
+    ) -> Vec<Installation> {
+        let mut found = Vec::new();
+        for &at in ranked {
+            let objects = self.world.components[at].objects().iter();
+            for (object, _) in objects.zip(&*effects[at]).filter(|it| it.1.runs_controller) {
+                for container in Container::all(object) {
+                    self.in_container(at, object, container, &mut found);
+                }
+            }
+            self.in_release(at, values[at].as_ref(), &mut found);
+        }
+        found
+    }
+
+    fn controllers(&self) -> impl Iterator<Item = (usize, &'a Controller)> {
+        self.exports.catalog.controllers().enumerate()
+    }
+
+    fn manifest(
+        &self,
+        cluster: &str,
+        [group, kind, namespace, name]: [&str; 4],
+    ) -> Option<&'a Node> {
+        let item = ResourceRef::Object {
+            group: group.into(),
+            kind: kind.into(),
+            namespace: namespace.into(),
+            name: name.into(),
+        };
+        let exports = self
+            .exports
+            .producers(&ClusterResourceRef::new(cluster, item));
+        let export = exports.iter().find(|it| it.how == ProducedBy::Manifest)?;
+        Some(&self.world.object(export.id()?)?.node)
+    }
+
+    fn in_container(
+        &self,
+        at: usize,
+        object: &Object,
+        container: Container<'_>,
+        found: &mut Vec<Installation>,
+    ) {
+        let Some((repository, tag, span)) = image(container) else {
+            return;
+        };
+        let (component, namespace) = (&self.world.components[at], &object.identity.namespace);
+        let config_maps = |name: &str| {
+            self.manifest(&component.cluster, ["", "ConfigMap", namespace, name])?
+                .get("data")
+        };
+        for (index, controller) in self.controllers().filter(|it| it.1.has_image(repository)) {
+            let is_other = |word: &str| controller.other_commands.iter().any(|it| it == word);
+            if settings::arguments(container)
+                .filter_map(Node::as_str)
+                .any(is_other)
+            {
+                continue;
+            }
+            found.push(Installation {
+                controller: index,
+                release: Release::of_image(tag),
+                component: at,
+                cluster: component.cluster.clone(),
+                span,
+                object: object.node.clone(),
+                settings: settings::of_container(controller, container, namespace, &config_maps),
+                is_uncertain: self.has_unknown_values(component),
+                coverage: vec![OnceLock::new(); controller.features.len()],
+            });
+        }
+    }
+
+    fn in_release(&self, at: usize, values: Option<&Node>, found: &mut Vec<Installation>) {
+        let component = &self.world.components[at];
+        let (State::Opaque(_), Spec::HelmRelease(spec), Some(object)) =
+            (&component.state, &component.spec, &component.object)
+        else {
+            return;
+        };
+        let Some((chart, version)) = self.chart(component, spec) else {
+            return;
+        };
+        let chart = chart.rsplit('/').next().unwrap_or(chart);
+        for (index, controller) in self.controllers().filter(|it| it.1.has_chart(chart)) {
+            let values = values.cloned().unwrap_or_else(Node::null);
+            // The version of the chart says nothing about another image.
+            let has_own_image = values
+                .str_at(&["image", "tag"])
+                .is_some_and(|it| !it.is_empty());
+            let version = version.filter(|_| !has_own_image && !component.suspended);
+            let namespace = component.default_namespace().map_or("", |it| it);
+            found.push(Installation {
+                controller: index,
+                release: version.and_then(|it| Release::of_chart(it.text()?)),
+                component: at,
+                cluster: component.cluster.clone(),
+                span: version.map_or(component.span(), |it| it.span),
+                object: object.node.clone(),
+                settings: settings::of_values(controller, values, namespace),
+                is_uncertain: component.suspended
+                    || component.field(&["spec", "postRenderers"]).is_some()
+                    || component
+                        .field(&["spec", "chart", "spec", "valuesFiles"])
+                        .is_some()
+                    || self.has_unknown_values(component),
+                coverage: vec![OnceLock::new(); controller.features.len()],
+            });
+        }
+    }
+
+    /// Whether an entry of `valuesFrom` cannot be read.
+    fn has_unknown_values(&self, release: &Component) -> bool {
+        let is_readable = |entry: &Node| {
+            let (kind, name) = (entry.str_at(&["kind"])?, entry.str_at(&["name"])?);
+            let source = self.manifest(&release.home, ["", kind, &release.key.namespace, name])?;
+            let key = entry.str_at(&["valuesKey"]).unwrap_or("values.yaml");
+            let text = model::internal::secret_value(source, key)?;
+            Some(!yaml::unknown::is_marker(text.trim()) && !text.starts_with("ENC["))
+        };
+        let entries = release.field(&["spec", "valuesFrom"]).into_iter();
+        entries
+            .flat_map(Node::items)
+            .any(|it| is_readable(it) != Some(true))
+    }
+
+    /// Returns the name or path of a release's chart, and its version.
+    fn chart(
+        &self,
+        release: &'a Component,
+        spec: &'a HelmReleaseSpec,
+    ) -> Option<(&'a str, Option<&'a Node>)> {
+        let source = spec.source.as_ref()?;
+        let manifest = || {
+            let key = [SOURCE_GROUP, &source.kind, &source.namespace, &source.name];
+            self.manifest(&release.home, key)?.get("spec")
+        };
+        match source.kind.as_str() {
+            "HelmRepository" => {
+                let version = release.field(&["spec", "chart", "spec", "version"]);
+                Some((spec.chart.as_ref()?, version))
+            }
+            "HelmChart" => {
+                let spec = manifest()?;
+                Some((spec.str_at(&["chart"])?, spec.get("version")))
+            }
+            "OCIRepository" => {
+                let spec = manifest()?;
+                let version = spec.path(&["ref", "semver"]).or(spec.path(&["ref", "tag"]));
+                Some((spec.str_at(&["url"])?, version))
+            }
+            _ => Some((spec.chart.as_ref()?, None)),
+        }
+    }
+}
+
+impl Exports {
+    /// Returns the first obstacle that applies to an object in a namespace.
+    pub(crate) fn hindrance(
+        &self,
+        obstacles: &[Obstacle],
+        cluster: &str,
+        namespace: &str,
+    ) -> Option<Hindrance> {
+        obstacles.iter().find_map(|obstacle| {
+            let mut found = Hindrance::from(obstacle);
+            if let Some(feature) = &obstacle.without {
+                let (installation, help) = self.lacking(feature, cluster, namespace)?;
+                found.controller = Some((installation.component, installation.span));
+                found.help = Some(match &obstacle.help {
+                    Some(own) => eco_format!("{own}, or {help}"),
+                    None => help.into(),
+                });
+            }
+            Some(found)
+        })
+    }
+
+    /// Returns an installation and the edit for it, if all certainly lack a feature.
+    fn lacking(&self, name: &str, cluster: &str, namespace: &str) -> Option<(&Installation, &str)> {
+        let mut first = None;
+        for installed in self.installations.iter().filter(|it| it.cluster == cluster) {
+            let controller = self.catalog.controllers().nth(installed.controller)?;
+            let mut features = controller.features.iter().zip(&installed.coverage);
+            let Some((feature, known)) = features.find(|it| it.0.name == name) else {
+                continue;
+            };
+            let release = installed.release.as_ref();
+            let evaluate =
+                || controller.coverage(feature, release, &installed.object, &installed.settings);
+            if installed.is_uncertain || known.get_or_init(evaluate).may_include(namespace) {
+                return None;
+            }
+            first.get_or_insert((installed, feature.help.as_str()));
+        }
+        first
+    }
+}
