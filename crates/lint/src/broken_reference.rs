@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use ecow::{EcoString, eco_format};
-use link::internal::{self, Declared};
+use link::internal::{self, Declared, Hindrance};
 use link::{BrokenReference, ClusterResourceRef, Defect, Import, Linked, Part, Usage};
 use model::Identity;
 use yaml::Span;
@@ -96,6 +96,10 @@ fn check_matching(
         });
         if let Some(first) = sites.first() {
             let declared = first.declared.and_then(|it| it.effect.as_deref());
+            let declared = first
+                .failure()
+                .and_then(|it| it.effect.as_deref())
+                .or(declared);
             report(
                 linked,
                 sink,
@@ -182,9 +186,16 @@ fn report(
         None => report.help(first.help(linked)).correct(correction, spans()),
     };
     report = report.need(&imports);
+    if let Some(failure) = first.failure() {
+        report = report.hindrance(failure);
+    } else if let Some(key) = first.part {
+        report = report.withheld(internal::withheld_key(linked, target, &key.name).as_ref());
+    }
+    let is_read_once = |site: &Site<'_>| site.declared.is_some_and(|it| it.is_read_once);
     let missing = internal::missing(linked, first.import);
     let is_removed = missing.is_some_and(|it| matches!(it.gap, internal::Gap::Removed(..)));
     if sites.iter().all(is_optional) && !is_removed
+        || sites.iter().all(is_read_once)
         || first.broken.defect != Defect::Missing && !first.broken.is_certain
     {
         report = report.severity(Severity::Warning);
@@ -241,7 +252,7 @@ impl<'a> Site<'a> {
         }
     }
 
-    fn failure(&self) -> Option<&'a EcoString> {
+    fn failure(&self) -> Option<&'a Hindrance> {
         self.declared?.failure.as_ref()
     }
 
@@ -270,7 +281,9 @@ impl<'a> Site<'a> {
         let problem = match self.broken.defect {
             Defect::Missing => "nothing creates".into(),
             Defect::MissingPart(_) => eco_format!("has no {} `{name}`", self.part_noun()),
-            Defect::NotAllowed if self.declared.is_some() => (self.failure().cloned())
+            Defect::NotAllowed if self.declared.is_some() => self
+                .failure()
+                .map(|it| it.because.clone())
                 .unwrap_or_else(|| eco_format!("does not allow namespace `{name}`")),
             Defect::NotAllowed => eco_format!("allows no routes from namespace `{name}`"),
             Defect::NotGranted => eco_format!("has no ReferenceGrant for namespace `{name}`"),
@@ -440,9 +453,8 @@ fn help_for_missing(
 /// Groups the warnings of a rule, and its notes. Resources other than Secrets stay separate if Git
 /// does not manage them, and so does a finding that proof would make an error.
 pub(crate) fn group_warnings(finding: &Finding) -> Option<EcoString> {
-    let is_separate = |member: &Member| member.is_external && !member.key.starts_with("Secret/");
-    let is_lowered = |member: &Member| member.is_lowered;
+    let is_unmanaged = |member: &Member| member.is_external && !member.key.starts_with("Secret/");
     let mut members = finding.members.iter();
-    (finding.severity < Severity::Error && !members.any(|it| is_separate(it) || is_lowered(it)))
+    (finding.severity < Severity::Error && !members.any(|it| is_unmanaged(it) || it.is_separate))
         .then(|| eco_format!("{:?}", finding.severity))
 }

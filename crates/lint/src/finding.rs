@@ -172,8 +172,9 @@ pub struct Member {
     /// The note that gives the reason for that.
     #[doc(hidden)]
     pub doubt: Option<EcoString>,
-    /// Whether it is a missing resource that would be an error if its absence were proven.
-    pub(crate) is_lowered: bool,
+    /// Whether it is a missing resource that must not be grouped: it would be an error if its absence
+    /// were proven, or an operator withholds it.
+    pub(crate) is_separate: bool,
     /// The guess that satisfies it, if it is a need that the change adds.
     pub(crate) guess: Option<EcoString>,
     /// Whether it is an invalid value that contains `${`.

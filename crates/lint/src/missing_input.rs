@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::{Cause, ClusterResourceRef, Export, Import, Linked, ResourceRef};
-use model::Object;
 use rustc_hash::FxHashMap;
 use yaml::Span;
 
@@ -32,9 +31,6 @@ pub(crate) fn check(linked: &Linked<'_>, cause: Cause, sink: &mut Sink<'_>) {
 /// The objects that may explain why one of the same name is missing.
 #[derive(Default)]
 struct Namesakes<'a> {
-    /// The ExternalSecrets that do not create their target, by its cluster, namespace and name,
-    /// each with its `creationPolicy` and component.
-    external_secrets: FxHashMap<[&'a str; 3], Vec<(&'a Object, &'a str, usize)>>,
     /// The namespace and first producer of each export, by cluster, group, kind and name.
     exports: FxHashMap<[&'a str; 4], Vec<(&'a EcoString, &'a Export)>>,
 }
@@ -42,22 +38,6 @@ struct Namesakes<'a> {
 impl<'a> Namesakes<'a> {
     fn new(linked: &'a Linked<'_>) -> Self {
         let mut index = Namesakes::default();
-        for (at, component) in linked.world.components.iter().enumerate() {
-            for object in component.objects() {
-                let identity = &object.identity;
-                if identity.kind == "ExternalSecret"
-                    && let Some(target) = object.node.path(&["spec", "target"])
-                    && let Some(policy @ ("Merge" | "None")) = target.str_at(&["creationPolicy"])
-                {
-                    let name = target.str_at(&["name"]).unwrap_or(&identity.name);
-                    index
-                        .external_secrets
-                        .entry([&component.cluster, &identity.namespace, name])
-                        .or_default()
-                        .push((object, policy, at));
-                }
-            }
-        }
         for (target, exports) in linked.exports.iter() {
             if let (
                 ResourceRef::Object {
@@ -150,9 +130,6 @@ fn report(
             import.component,
         );
     }
-    for (reason, span, producer) in non_creating_external_secrets(linked, namesakes, import) {
-        report = report.detail_of(reason, span, producer);
-    }
     let other_namespaces = match is_copied {
         // The copies usually have the same name.
         true => Vec::new(),
@@ -202,30 +179,6 @@ fn report(
         variable: None,
     });
     report.help(help).external(external).missing(imports).done();
-}
-
-/// Finds ExternalSecrets that target the object without creating it.
-fn non_creating_external_secrets(
-    linked: &Linked<'_>,
-    namesakes: &Namesakes<'_>,
-    import: &Import,
-) -> Vec<(EcoString, Span, usize)> {
-    let (namespace, name) = import.place.item.namespaced_name();
-    let found = namesakes
-        .external_secrets
-        .get(&[import.place.cluster.as_str(), namespace, name]);
-    found
-        .into_iter()
-        .flatten()
-        .map(|(object, policy, at)| {
-            let reason = eco_format!(
-                "{} of `{}` does not create it, because it has `creationPolicy: {policy}`",
-                phrases::object(&object.identity),
-                linked.name(*at)
-            );
-            (reason, object.node.span, *at)
-        })
-        .collect()
 }
 
 /// Finds other namespaces that have an object of this kind and name.

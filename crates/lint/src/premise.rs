@@ -129,13 +129,13 @@ impl FindingBuilder<'_, '_> {
             self.shared.proposals.clear();
         }
         // Under a guessed root, only slips were errors in earlier releases.
-        self.shared.is_lowered = worst
+        self.shared.is_separate = worst
             .doubt
             .as_ref()
             .is_some_and(|doubt| *doubt != Doubt::GuessedRoot || worst.gap != Gap::Unexplained);
         let doubt = worst.doubt.as_ref().map(|it| describe(it, linked));
         self = self.premise(doubt.map(Premise::Unknown));
-        match &worst.gap {
+        self = match &worst.gap {
             Gap::Removed(owner, doubt) => self
                 .premise(doubt.clone().map(Premise::Unknown))
                 .detail(eco_format!(
@@ -159,6 +159,11 @@ impl FindingBuilder<'_, '_> {
                 linked.name(*at)
             ))),
             Gap::Guessed(guess) => self.guessed(guess),
-        }
+        };
+        // An omitted manifest has a remedy of its own.
+        let first = imports
+            .first()
+            .filter(|_| !matches!(worst.gap, Gap::Slip(Slip::Omitted(_))));
+        self.withheld(first.and_then(|it| internal::withheld(linked, &it.place)))
     }
 }

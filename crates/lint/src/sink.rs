@@ -423,7 +423,7 @@ impl<'a> FindingBuilder<'_, 'a> {
             member.is_external = self.shared.is_external;
             member.is_uncertain = self.shared.is_uncertain;
             member.doubt.clone_from(&self.shared.doubt);
-            member.is_lowered = self.shared.is_lowered;
+            member.is_separate = self.shared.is_separate;
             member.guess.clone_from(&self.shared.guess);
             if member.former.is_none() {
                 member.former.clone_from(&self.shared.former);

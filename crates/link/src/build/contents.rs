@@ -1,14 +1,15 @@
 //! Keys of Secrets and ConfigMaps, and ports of Services.
 
 use catalog::Keys;
+use catalog::internal::Obstacle;
 use ecow::EcoString;
 use model::Object;
 use yaml::{Node, Span};
 
 use crate::build::linked::Linked;
 use crate::types::{
-    ClusterResourceRef, Export, NameKey, ProducedBy, ResourceRef, apply_policy, is_undecided,
-    resource,
+    ClusterResourceRef, Export, NameKey, ProducedBy, ResourceRef, Withheld, apply_policy,
+    is_undecided, resource,
 };
 
 /// One port of a Service.
@@ -93,18 +94,68 @@ impl Linked<'_> {
     fn keys_from(&self, export: &Export, item: &ResourceRef) -> Keys {
         match (&export.how, self.exported(export)) {
             (ProducedBy::Derived(_), Some(object)) => {
-                (self.exports.catalog).keys_of_created(resource(object), item.namespaced_name().1)
+                let name = item.namespaced_name().1;
+                let mut keys = self.exports.catalog.keys_of_created(resource(object), name);
+                if let Keys::Known(keys) = &mut keys {
+                    let omitted = self.omitted_keys(export);
+                    keys.retain(|key| omitted.iter().all(|it| it.0 != *key));
+                }
+                keys
             }
             (_, Some(object)) if apply_policy(object).shared => Keys::Open,
             _ => self.keys(export),
         }
     }
 
+    /// Returns the keys that the object behind an export leaves out, because of what it refers to.
+    fn omitted_keys(&self, export: &Export) -> Vec<(EcoString, Obstacle)> {
+        let catalog = &self.exports.catalog;
+        let object = self.exported(export).map(resource);
+        let Some(object) = object.filter(|it| catalog.may_omit_keys(*it)) else {
+            return Vec::new();
+        };
+        let cluster = &self.world.components[export.component].cluster;
+        let mut found = Vec::new();
+        for link in catalog.links(object, &|group, kind| {
+            catalog.is_cluster_scoped(group, kind)
+        }) {
+            let target = &link.target;
+            if let Some(namespace) = &target.namespace
+                && let Some(manifest) = self.find_object(
+                    cluster,
+                    &target.group,
+                    &target.kind,
+                    namespace,
+                    &target.name,
+                )
+            {
+                found.extend(link.omitted_keys(&manifest.object.node));
+            }
+        }
+        found
+    }
+
+    /// Returns why a producer of a Secret or ConfigMap leaves out a key.
+    pub(crate) fn withheld_key(&self, target: &ClusterResourceRef, key: &str) -> Option<Withheld> {
+        self.exports
+            .producers(target)
+            .into_iter()
+            .find_map(|export| {
+                let omitted = self.omitted_keys(export);
+                let (_, obstacle) = omitted.iter().find(|it| it.0 == key)?;
+                Some(Withheld {
+                    export: export.clone(),
+                    hindrance: obstacle.into(),
+                })
+            })
+    }
+
     /// Returns the ExternalSecret or ClusterExternalSecret behind an export, if it must be the only
     /// owner of its target.
     pub fn exclusive_owner(&self, export: &Export) -> Option<&Object> {
         self.exported(export).filter(|object| {
-            matches!(export.how, ProducedBy::Derived(_)) && catalog::owns_secret(resource(object))
+            matches!(export.how, ProducedBy::Derived(_))
+                && self.exports.catalog.owns_created(resource(object))
         })
     }
 

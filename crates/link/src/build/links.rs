@@ -1,11 +1,13 @@
 //! Completes the references in the catalog with facts about the rest of the cluster.
 
 use catalog::Purpose;
-use catalog::internal::{Link, Strength, Target};
+use catalog::internal::{Link, Obstacle, Strength, Target};
+use ecow::eco_format;
 use kubeapi::Scope;
 use model::Object;
 use yaml::{Node, Span};
 
+use crate::build::joined::Fit;
 use crate::build::surroundings::{Question, Surroundings};
 use crate::types::{Cause, ClusterResourceRef, Declared, ResourceRef, is_custom, resource};
 
@@ -46,7 +48,8 @@ impl<'a> Links<'a> {
     pub fn of(&self, object: &'a Object) -> Vec<Link<'a>> {
         let (surroundings, identity) = (self.surroundings, &object.identity);
         let scopes = |group: &str, kind: &str| self.is_cluster_scoped(group, kind);
-        let mut links = surroundings.catalog().links(resource(object), &scopes);
+        let mut links = surroundings.catalog().all_links(resource(object), &scopes);
+        links.retain_mut(|link| !link.is_joined() || self.divide(link));
         // The class of a statically provisioned volume does not have to exist.
         links.retain(|Link { target, .. }| {
             target.kind != "StorageClass"
@@ -63,6 +66,28 @@ impl<'a> Links<'a> {
             }
         }
         links
+    }
+
+    /// Finds the target of a joined name. Returns whether it is evident.
+    fn divide(&self, link: &mut Link<'_>) -> bool {
+        let Target { kind, name, .. } = &link.target;
+        let is_unused = |group: &str| {
+            !self
+                .surroundings
+                .confirm(Question::HasKind(group.into(), kind.clone()))
+        };
+        let candidates = link
+            .groups()
+            .filter_map(|group| Some((group, self.surroundings.divide(group, kind, name)?)));
+        let Some((group, found)) = candidates.min_by_key(|(group, it)| (it.fit, is_unused(group)))
+        else {
+            return false;
+        };
+        link.lacks_namespace = found.fit == Fit::Bare;
+        link.target.group = group.into();
+        link.target.namespace = Some(found.namespace);
+        link.target.name = found.name;
+        true
     }
 
     /// Returns the objects that the names of fields suggest: in a custom resource, or in the values
@@ -99,6 +124,13 @@ impl<'a> Links<'a> {
         let is_left_in_chart =
             || object.template.is_some() && !confirm(Question::HasValue(name.clone()));
         let is_left_to_platform = || !confirm(Question::HasKind(group.clone(), kind.clone()));
+        // A controller may refuse a target that does not have to exist.
+        if link.depends_on_feature()
+            && self.is_produced(&link.target)
+            && link.strength == Strength::Mention
+        {
+            return self.obstacles(link).is_empty();
+        }
         link.strength == Strength::Mention
             || self.is_preexisting(&link.target)
             || link.is_tolerated() && is_left_in_chart()
@@ -122,16 +154,41 @@ impl<'a> Links<'a> {
             && !self.is_produced(target)
     }
 
-    /// Returns what the rules need to know about a reference.
-    pub fn describe(&self, link: &Link<'_>) -> Declared {
+    /// Returns the obstacles that a reference has with every manifest of its target.
+    fn obstacles(&self, link: &Link<'_>) -> Vec<Obstacle> {
+        let Target {
+            namespace, name, ..
+        } = &link.target;
+        if let Some(namespace) = namespace.as_ref().filter(|_| link.lacks_namespace) {
+            return vec![Obstacle {
+                because: "must be named with its namespace".into(),
+                help: Some(eco_format!("replace `{name}` with `{namespace}-{name}`")),
+                effect: None,
+                without: None,
+            }];
+        }
         let manifests = self
             .surroundings
             .manifests(self.resource(&link.target).item);
         let manifests = manifests.unwrap_or_default();
-        let failures: Option<Vec<&str>> = manifests.iter().map(|it| link.failure(&it.0)).collect();
+        let mut found = link.obstacles(manifests.first().map(|it| &*it.0));
+        if manifests.is_empty() {
+            found.retain(|it| it.without.is_some());
+        }
+        for manifest in manifests.iter().skip(1) {
+            let others = link.obstacles(Some(&manifest.0));
+            found.retain(|it| others.iter().any(|other| other.without == it.without));
+        }
+        found
+    }
+
+    /// Returns what the rules need to know about a reference.
+    pub fn describe(&self, link: &Link<'_>) -> Declared {
         Declared {
             effect: link.effect().map(Into::into),
-            failure: failures.and_then(|all| Some((*all.first()?).into())),
+            failure: None,
+            obstacles: self.obstacles(link),
+            is_read_once: link.is_read_once(),
             is_need: link.strength == Strength::Need,
             is_tolerated: link.is_tolerated(),
             needs_grant: link.needs_grant(),

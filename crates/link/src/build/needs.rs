@@ -202,7 +202,9 @@ impl Linked<'_> {
                 (Err(gap), _) => (gap, false),
             };
             let mut decision = self.assess(need, gap, &in_base, history, is_home_outside);
-            decision.is_assumed |= is_evident && !is_introduced(&in_base, history);
+            decision.is_assumed |= is_evident
+                && !self.exports.is_expected(need.resource)
+                && !is_introduced(&in_base, history);
             if let Some(reason) = decision.assumption(need) {
                 let evidence = AssumptionBasis::Platform.because(reason, need.imports[0].span);
                 assumed.insert(need.resource.clone(), evidence);
@@ -223,7 +225,10 @@ impl Linked<'_> {
         is_home_outside: bool,
     ) -> Missing {
         let is_new = is_introduced(in_base, history);
-        let is_error = self.is_error_for_any(&gap, need);
+        // A cluster may have another installation of the controller, with other settings.
+        let withheld = self.exports.withheld(need.resource);
+        let is_error = self.is_error_for_any(&gap, need)
+            && withheld.is_none_or(|it| it.hindrance.controller.is_none());
         let doubt = match &gap {
             _ if !is_error => None,
             Gap::Unexplained => self
@@ -267,7 +272,14 @@ impl Linked<'_> {
     fn decide(&self, need: Need<'_>, in_base: &InBase) -> Decision {
         let assumes = !self.config.strict;
         let exact = assumes.then(|| self.exact_provider(need)).flatten();
-        let close = || assumes.then(|| self.close_provider(need)).flatten();
+        // What the catalog says about an operator outranks a guess about it.
+        let is_refuted = |guess: &ProviderEvidence| {
+            guess.basis == AssumptionBasis::Operator && self.exports.is_expected(need.resource)
+        };
+        let close = || {
+            let guess = assumes.then(|| self.close_provider(need)).flatten();
+            guess.filter(|it| !is_refuted(it))
+        };
         match (in_base, exact) {
             // A manifest that nothing applies does not restore what Flux deletes. Another
             // unrendered provider may replace one that was only assumed, but the platform does not.

@@ -5,7 +5,8 @@ use rustc_hash::FxHashMap;
 
 use crate::build::linked::Linked;
 use crate::types::{
-    BrokenReference, Cause, Defect, Event, Import, Phase, is_undecided, resource, waits_for,
+    BrokenReference, Cause, Declared, Defect, Event, Import, Phase, is_undecided, resource,
+    waits_for,
 };
 
 impl Linked<'_> {
@@ -25,6 +26,7 @@ impl Linked<'_> {
 
     /// Records the broken references. Returns whether any of them blocks an event.
     pub(crate) fn check_references(&mut self) -> bool {
+        self.find_failures();
         let mut keys = FxHashMap::default();
         let mut found = Vec::new();
         for (at, import) in self.imports.iter().enumerate() {
@@ -60,7 +62,10 @@ impl Linked<'_> {
                 is_certain: match declared {
                     _ if self.is_new_guess(import) => false,
                     Some(declared) if declared.is_tolerated => false,
-                    Some(declared) if declared.failure.is_some() => true,
+                    Some(Declared {
+                        failure: Some(failure),
+                        ..
+                    }) => failure.controller.is_none(),
                     _ => self.is_certain(import, usage, &defect),
                 },
                 defect,
@@ -70,6 +75,23 @@ impl Linked<'_> {
         self.broken_references
             .iter()
             .any(|broken| !self.events_blocked_by(broken).is_empty())
+    }
+
+    /// Decides which obstacles of references apply.
+    fn find_failures(&mut self) {
+        let mut all = std::mem::take(&mut self.declared);
+        for (at, declared) in all.iter_mut().filter(|it| !it.1.obstacles.is_empty()) {
+            let import = &self.imports[*at];
+            if let Some(object) = self.objects(import).next()
+                && !self.is_missing(import)
+            {
+                let (cluster, namespace) = (&import.place.cluster, &object.identity.namespace);
+                declared.failure = self
+                    .exports
+                    .hindrance(&declared.obstacles, cluster, namespace);
+            }
+        }
+        self.declared = all;
     }
 
     fn is_certain(&self, import: &Import, usage: Usage, defect: &Defect) -> bool {

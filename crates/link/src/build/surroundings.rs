@@ -14,6 +14,7 @@ use rustc_hash::FxHashMap;
 use yaml::Node;
 
 use crate::build::exports::Exports;
+use crate::build::joined::Divided;
 use crate::types::{
     ClusterResourceRef, KindKey, ProducedBy, ResourceRef, has_value, is_typo, items_at, object_id,
     resource, waits_for,
@@ -46,11 +47,13 @@ pub(crate) enum Question {
     ResourceNamespace(EcoString, EcoString),
     SecretNamespace(EcoString),
     Manifests(ResourceRef),
+    Divide(EcoString, EcoString, EcoString),
 }
 
 #[derive(Clone, PartialEq)]
 enum Answer {
     Flag(bool),
+    Divided(Option<Divided>),
     Scope(Option<Scope>),
     Namespace(Option<EcoString>),
     Manifests(Option<Vec<ByAddress<Node>>>),
@@ -151,6 +154,14 @@ impl<'a> Surroundings<'a> {
         }
     }
 
+    /// Divides a name that is written as `namespace-name`.
+    pub fn divide(&self, group: &str, kind: &str, name: &str) -> Option<Divided> {
+        match self.ask(Question::Divide(group.into(), kind.into(), name.into())) {
+            Answer::Divided(divided) => divided,
+            _ => None,
+        }
+    }
+
     fn ask(&self, question: Question) -> Answer {
         let mut answers = self.answers.borrow_mut();
         let answer = answers
@@ -183,6 +194,9 @@ impl<'a> Surroundings<'a> {
             Question::ResemblesNamespace(name) => {
                 let created = exports.namespaces(cluster);
                 created.iter().any(|other| is_typo(other, name))
+            }
+            Question::Divide(group, kind, name) => {
+                return Answer::Divided(exports.divide(cluster, group, kind, name));
             }
             Question::Scope(group, kind) => {
                 return Answer::Scope(exports.scope(cluster, group, kind));

@@ -102,6 +102,9 @@ impl Linked<'_> {
             if let Some(InBase::Deleted(owner, None)) = base.map(|it| it.lookup(resource, self)) {
                 return Some(Suspicion::Removed(owner));
             }
+            if self.exports.is_expected(resource) {
+                return Some(Suspicion::Withheld);
+            }
             // The field may refer to another namespace.
             if is_preexisting() || !self.search_index().namespaces(resource).is_empty() {
                 return None;

@@ -107,6 +107,8 @@ pub struct Suspect {
 pub enum Suspicion {
     /// The change deletes the object, which this component provides in the base.
     Removed(EcoString),
+    /// An object requests it from an operator, which does not create it.
+    Withheld,
     /// Git has a manifest that it nearly matches.
     Slip(Slip),
     /// It is used once, and this number of objects use a name that is one edit away.

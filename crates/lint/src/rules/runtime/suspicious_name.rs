@@ -56,6 +56,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             Suspicion::Slip(Slip::Typo(other)) => {
                 ("nothing in Git creates".into(), intended(other))
             }
+            Suspicion::Withheld => ("is never created".into(), "add a manifest for it".into()),
             Suspicion::Slip(_) => continue,
             Suspicion::Rare(other, count) => (
                 eco_format!("nothing else uses, while {count} objects use `{other}`"),
@@ -97,7 +98,11 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             let identity = object(suspect).map(|object| &object.identity);
             report = report.member(suspect.component, identity, target_key(target));
         }
-        report.help(help).propose(fix).done();
+        report
+            .help(help)
+            .propose(fix)
+            .withheld(link::internal::withheld(linked, target))
+            .done();
     }
 }
 
@@ -106,6 +111,6 @@ fn intended_name(suspicion: &Suspicion) -> Option<&str> {
         Suspicion::Slip(Slip::Typo(other))
         | Suspicion::Rare(other, _)
         | Suspicion::Replaces(other) => Some(other),
-        Suspicion::Slip(_) | Suspicion::Removed(_) => None,
+        Suspicion::Slip(_) | Suspicion::Removed(_) | Suspicion::Withheld => None,
     }
 }
