@@ -1,4 +1,4 @@
-# CloudNativePG and its Barman Cloud plugin
+# CloudNativePG and its Barman Cloud plugin. Paths are in github.com/cloudnative-pg/cloudnative-pg.
 version: 1
 kinds:
   - {group: postgresql.cnpg.io, kind: "*", complete: true, deletesCreated: true}
@@ -8,17 +8,31 @@ kinds:
     immutable: [spec.postgresGID, spec.postgresUID]
     growing: [spec.storage.size, spec.walStorage.size]
     pods: {labels: {cnpg.io/cluster: "{metadata.name}"}, ports: [5432], callsApiServer: true}
+    # internal/controller/cluster_create.go, and api/v1/cluster_funcs.go
     creates:
       - kind: Secret
         name: "{metadata.name}-app"
-        unless: >-
-          object.spec.bootstrap.exists(method, object.spec.bootstrap[method].secret.name != '')
-          || object.spec.replica.enabled && !has(object.spec.bootstrap.initdb)
+        unless: object.spec.bootstrap.exists(method, object.spec.bootstrap[method].secret.name == object.metadata.name + '-app')
+        fails:
+          - when: object.spec.bootstrap.exists(method, object.spec.bootstrap[method].secret.name != '')
+            because: its `bootstrap` names another Secret for the owner of the database
+            help: read the Secret that `bootstrap` names, or remove `secret` there
+          - when: object.spec.replica.enabled && !has(object.spec.bootstrap.initdb)
+            because: a replica cluster has the users of its source
+            help: copy the Secret of the source cluster
+          - &unwatched {without: cloudnative-pg/namespace, because: CloudNativePG does not watch its namespace}
         keys: &credentials [dbname, fqdn-jdbc-uri, fqdn-uri, host, jdbc-uri, password, pgpass, port, uri, user, username]
       - kind: Secret
         name: "{metadata.name}-superuser"
-        when: object.spec.enableSuperuserAccess
-        unless: object.spec.superuserSecret.name != ''
+        unless: object.spec.superuserSecret.name == object.metadata.name + '-superuser'
+        fails:
+          - when: object.spec.superuserSecret.name != ''
+            because: its `superuserSecret` names another Secret
+            help: read the Secret that `superuserSecret` names
+          - when: object.spec.?enableSuperuserAccess.orValue(false) != true
+            because: superuser access is off
+            help: "set `enableSuperuserAccess: true` in the Cluster, or read its `-app` Secret"
+          - *unwatched
         keys: *credentials
       - kind: Secret
         name: "{metadata.name}-ca"
@@ -26,14 +40,26 @@ kinds:
         keys: [ca.crt, ca.key]
       - {kind: Secret, name: "{metadata.name}-server", unless: has(object.spec.certificates.serverTLSSecret)}
       - {kind: Secret, name: "{metadata.name}-replication", unless: has(object.spec.certificates.replicationTLSSecret)}
-      - {kind: Service, name: "{metadata.name}-rw"}
-      - {kind: Service, name: "{metadata.name}-ro", unless: "'ro' in object.spec.managed.services.disabledDefaultServices"}
-      - {kind: Service, name: "{metadata.name}-r", unless: "'r' in object.spec.managed.services.disabledDefaultServices"}
+      - {kind: Service, name: "{metadata.name}-rw", fails: [*unwatched]}
+      - kind: Service
+        name: "{metadata.name}-ro"
+        fails:
+          - when: "'ro' in object.spec.managed.services.disabledDefaultServices"
+            because: that Service is disabled
+            help: remove `ro` from `disabledDefaultServices`, or use the `-rw` Service
+      - kind: Service
+        name: "{metadata.name}-r"
+        fails:
+          - when: "'r' in object.spec.managed.services.disabledDefaultServices"
+            because: that Service is disabled
+            help: remove `r` from `disabledDefaultServices`, or use the `-rw` Service
       - {kind: Service, field: spec.managed.services.additional.serviceTemplate.metadata.name}
       - {kind: ServiceAccount, unless: has(object.spec.serviceAccountName)}
     mayCreate:
       - {kind: PersistentVolumeClaim, name: "{metadata.name}-*"}
       - {kind: Service, name: "{metadata.name}-any"}
+      - {kind: Secret, name: "{metadata.name}-pull"}
+      - {kind: [ConfigMap, Secret], name: cnpg-default-monitoring}
       - {kind: rbac.authorization.k8s.io/Role}
     refers:
       - {kind: ServiceAccount, field: spec.serviceAccountName, effect: no instance is created}
@@ -90,6 +116,9 @@ kinds:
       - {kind: Service}
     mayCreate:
       - {kind: [apps/Deployment, ServiceAccount]}
+      - {kind: Secret, name: "{metadata.name}-pull"}
+      # api/v1/pooler_funcs.go. The Cluster owns this certificate, and all its Poolers share it.
+      - {kind: Secret, name: "{spec.cluster.name}-pooler", unless: has(object.spec.pgbouncer.authQuerySecret)}
     refers:
       - {kind: Secret, field: spec.pgbouncer.authQuerySecret|clientCASecret|clientTLSSecret|serverCASecret|serverTLSSecret, effect: PgBouncer is not deployed}
   - {group: postgresql.cnpg.io, kind: Cluster, when: object.spec.monitoring.enablePodMonitor, pods: {metrics: [9187]}}
@@ -115,3 +144,14 @@ kinds:
 installs:
   - {projects: cloudnative-pg, groups: cnpg.io}
   - {projects: barman-cloud, groups: barmancloud.cnpg.io}
+controllers:
+  - name: CloudNativePG
+    images: cloudnative-pg/cloudnative-pg
+    configMap: cnpg-controller-manager-config
+    charts: cloudnative-pg
+    unknown: has(self.config.WATCH_NAMESPACE)
+    features:
+      # internal/configuration/configuration.go
+      - name: cloudnative-pg/namespace
+        namespaces: self.env.WATCH_NAMESPACE.split(',')
+        help: add the namespace to the operator's `WATCH_NAMESPACE`, or unset that variable

@@ -1,4 +1,4 @@
-# External Secrets Operator
+# External Secrets Operator. Paths are in github.com/external-secrets/external-secrets.
 version: 1
 kinds:
   - {group: external-secrets.io, kind: "*", complete: true}
@@ -9,7 +9,16 @@ kinds:
       - kind: Secret
         field: spec
         name: &name "{self.target.name|metadata.name}"
-        unless: &no-secret self.target.creationPolicy in ['Merge', 'None'] || self.target.manifest.kind != 'Secret'
+        unless: &no-secret self.target.manifest.kind != 'Secret'
+        # pkg/controllers/externalsecret/externalsecret_controller.go
+        fails:
+          - &merge {when: self.target.creationPolicy == 'Merge', because: "it has `creationPolicy: Merge`"}
+          - &none {when: self.target.creationPolicy == 'None', because: "it has `creationPolicy: None`"}
+          - &unwatched {without: external-secrets/namespace, because: External Secrets does not watch its namespace}
+          - &cluster-store
+            when: self.secretStoreRef.kind == 'ClusterSecretStore'
+            without: external-secrets/cluster-stores
+            because: External Secrets runs without support for ClusterSecretStores
         annotationsFrom: metadata.annotations
         # The keys of a template replace the fetched keys, except with `mergePolicy: Merge`.
         keysFrom: &keys >-
@@ -22,7 +31,13 @@ kinds:
         field: spec
         name: *name
         when: &config-map self.target.manifest.kind == 'ConfigMap'
-        unless: &no-target self.target.creationPolicy in ['Merge', 'None']
+        fails:
+          - *merge
+          - *none
+          - *unwatched
+          - *cluster-store
+          # pkg/controllers/externalsecret/externalsecret_controller_manifest.go
+          - &generic {without: external-secrets/generic-targets, because: External Secrets writes only Secrets by default}
         annotationsFrom: metadata.annotations
         keysFrom: *keys
     merges:
@@ -48,8 +63,13 @@ kinds:
         name: &shared-name "{self.target.name|spec.externalSecretName|metadata.name}"
         namespace: &selected {names: spec.namespaces, selectors: spec.namespaceSelector|namespaceSelectors}
         unless: *no-secret
+        fails:
+          - *merge
+          - *none
+          - &shared {without: external-secrets/cluster-secrets, because: External Secrets runs without support for ClusterExternalSecrets}
         keysFrom: *keys
-      - {kind: ConfigMap, field: spec.externalSecretSpec, name: *shared-name, namespace: *selected, when: *config-map, unless: *no-target, keysFrom: *keys}
+      - {kind: ConfigMap, field: spec.externalSecretSpec, name: *shared-name, namespace: *selected, when: *config-map, keysFrom: *keys,
+         fails: [*merge, *none, *shared, *generic]}
     merges:
       - {kind: Secret, field: spec.externalSecretSpec, name: *shared-name, namespace: *selected, when: *merged, keysFrom: *keys}
     needs:
@@ -61,6 +81,15 @@ kinds:
     kind: [ExternalSecret, ClusterExternalSecret]
     unless: object.spec.target.creationPolicy != 'Owner' || object.spec.externalSecretSpec.target.creationPolicy != 'Owner'
     deletesCreated: true
+    ownsCreated: true
+  # pkg/controllers/externalsecret/externalsecret_controller_template.go: each refresh replaces all data.
+  - group: external-secrets.io
+    kind: [ExternalSecret, ClusterExternalSecret]
+    unless: >-
+      [object.spec.?externalSecretSpec.orValue(object.spec)].exists(spec,
+        spec.target.creationPolicy != 'Owner' || spec.refreshPolicy == 'CreatedOnce' || string(spec.refreshInterval).matches('^[0hms]+$'))
+    writes: "*"
+  - {group: external-secrets.io, kind: ExternalSecret, when: object.spec.target.creationPolicy == 'Orphan', leavesCreated: true}
 
   # Without a namespace, a ClusterSecretStore reads from that of each ExternalSecret.
   - group: external-secrets.io
@@ -94,3 +123,28 @@ kinds:
 
 conventions:
   - {kind: external-secrets.io/SecretStore, mappings: storeRef}
+controllers:
+  # cmd/controller/root.go, and deploy/charts/external-secrets/templates/deployment.yaml
+  - name: External Secrets
+    images: external-secrets/external-secrets
+    charts: external-secrets
+    otherCommands: [certcontroller, webhook]
+    unknown: size(self.values.extraArgs) > 0 || self.values.createOperator == false
+    features:
+      - name: external-secrets/generic-targets
+        flags: unsafe-allow-generic-targets
+        values: genericTargets.enabled
+        help: "set `genericTargets.enabled: true` in the values of External Secrets (flag `--unsafe-allow-generic-targets`)"
+      - name: external-secrets/cluster-stores
+        default: true
+        flags: enable-cluster-store-reconciler
+        values: processClusterStore
+        help: "set `processClusterStore: true` and `scopedRBAC: false` in the values of External Secrets"
+      - name: external-secrets/cluster-secrets
+        default: true
+        flags: enable-cluster-external-secret-reconciler
+        values: processClusterExternalSecret
+        help: "set `processClusterExternalSecret: true` and `scopedRBAC: false` in the values of External Secrets"
+      - name: external-secrets/namespace
+        namespaces: "[has(self.values) ? self.values.scopedNamespace : self.flags.namespace]"
+        help: remove `scopedNamespace` and `scopedRBAC` from the values of External Secrets (flag `--namespace`)

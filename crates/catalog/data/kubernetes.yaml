@@ -71,7 +71,7 @@ kinds:
             because: is smaller than the claim
     # The source is read only once, and is often deleted afterwards.
     mentions:
-      - {field: spec.dataSource|dataSourceRef}
+      - {field: spec.dataSource|dataSourceRef, unless: key == 'dataSourceRef' && self.apiGroup == 'volsync.backube'}
       - {kind: storage.k8s.io/VolumeAttributesClass, field: spec.volumeAttributesClassName}
   - group: ""
     kind: PersistentVolume

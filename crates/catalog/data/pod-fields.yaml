@@ -19,7 +19,6 @@ kinds:
   - {group: infra.contrib.fluxcd.io, kind: Terraform, refers: *fields, mentions: *volumes}
   - {group: k8s.keycloak.org, kind: Keycloak, refers: *fields, mentions: *volumes}
   - {group: k8s.mariadb.com, kind: [MariaDB, MaxScale], refers: *fields, mentions: *volumes}
-  - {group: keda.sh, kind: ScaledJob, refers: *fields, mentions: *volumes}
   - {group: monitoring.coreos.com, kind: [Alertmanager, Prometheus, PrometheusAgent, ThanosRuler], refers: *fields, mentions: *volumes}
   - {group: opentelemetry.io, kind: OpenTelemetryCollector, unless: object.spec.mode == 'sidecar', refers: *fields, mentions: *volumes}
   - {group: postgres-operator.crunchydata.com, kind: [PGAdmin, PostgresCluster], refers: *fields}

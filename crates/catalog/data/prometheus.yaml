@@ -56,6 +56,9 @@ kinds:
       - {kind: Service, name: prometheus-operated, unless: has(object.spec.serviceName)}
     mayCreate:
       - {kind: apps/StatefulSet, name: "prometheus-{metadata.name}*"}
+      # github.com/prometheus-operator/prometheus-operator, pkg/prometheus
+      - {kind: Secret, name: ["prometheus-{metadata.name}", "prometheus-{metadata.name}-tls-assets*", "prometheus-{metadata.name}-web-config"]}
+      - {kind: ConfigMap, name: "prometheus-{metadata.name}-rulefiles-*"}
     mentions:
       - {kind: Service, field: spec.alerting.alertmanagers}
   - group: monitoring.coreos.com
@@ -74,6 +77,8 @@ kinds:
       - {kind: Service, name: alertmanager-operated, unless: has(object.spec.serviceName)}
     mayCreate:
       - {kind: apps/StatefulSet, name: "alertmanager-{metadata.name}"}
+      # pkg/alertmanager
+      - {kind: Secret, name: ["alertmanager-{metadata.name}-generated", "alertmanager-{metadata.name}-tls-assets*", "alertmanager-{metadata.name}-web-config"]}
     refers:
       - {kind: monitoring.coreos.com/AlertmanagerConfig, field: spec.alertmanagerConfiguration, effect: the operator does not reconcile it}
       - {kind: Secret, field: spec.alertmanagerConfiguration.templates.secret, effect: its pods cannot start}

@@ -6,8 +6,16 @@ kinds:
   - group: ceph.rook.io
     kind: CephCluster
     creates:
-      - {kind: Service, name: [rook-ceph-mgr, rook-ceph-mgr-dashboard]}
-      - {kind: Secret, name: [rook-ceph-mon, rook-ceph-config, rook-ceph-dashboard-password]}
+      - {kind: Service, name: rook-ceph-mgr}
+      # github.com/rook/rook, pkg/operator/ceph/cluster/mgr/dashboard.go
+      - kind: Service
+        name: rook-ceph-mgr-dashboard
+        fails: &dashboard
+          - when: object.spec.?dashboard.?enabled.orValue(false) != true
+            because: its dashboard is disabled
+            help: "set `dashboard.enabled: true` in the CephCluster"
+      - {kind: Secret, name: rook-ceph-dashboard-password, fails: *dashboard}
+      - {kind: Secret, name: [rook-ceph-mon, rook-ceph-config]}
       - {kind: ConfigMap, name: rook-ceph-mon-endpoints}
     # An external cluster imports these instead.
     mayCreate:

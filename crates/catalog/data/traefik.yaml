@@ -1,4 +1,4 @@
-# Traefik
+# Traefik. Paths are below pkg/provider/kubernetes in github.com/traefik/traefik.
 version: 1
 kinds:
   - {group: traefik.io, kind: "*", complete: true}
@@ -15,8 +15,20 @@ kinds:
               target.spec.?type.orValue('') != 'ExternalName'
               && !target.spec.ports.exists(port, string(port.port) == string(self.port) || port.?name.orValue('') == string(self.port))
             because: does not have that port
-      - {kind: traefik.io/TLSOption, field: spec.tls.options, unless: self.name == 'default', effect: TLS handshakes fail ("unknown TLS options")}
-      - {kind: traefik.io/IngressRoute, field: spec.parentRefs, effect: Traefik drops the route}
+          # crd/kubernetes_http.go, kubernetes_tcp.go and kubernetes_udp.go
+          - &foreign
+            when: self.namespace != ns && self.namespace != ''
+            without: traefik/cross-namespace
+            because: Traefik does not allow from another namespace
+            effect: Traefik drops the route
+            help: move both into one namespace
+          - &alias
+            when: target.spec.type == 'ExternalName'
+            without: traefik/external-names
+            effect: Traefik drops the route
+            because: Traefik refuses for its type ("externalName services not allowed")
+      - {kind: traefik.io/TLSOption, field: spec.tls.options, unless: self.name == 'default', effect: TLS handshakes fail ("unknown TLS options"), fails: [*foreign]}
+      - {kind: traefik.io/IngressRoute, field: spec.parentRefs, effect: Traefik drops the route, fails: [*foreign]}
     # Without the Secret, Traefik serves its default certificate.
     mentions:
       - {kind: Secret, field: spec.tls.secretName}
@@ -24,7 +36,18 @@ kinds:
   - group: traefik.io
     kind: [IngressRoute, Middleware]
     refers:
-      - {kind: traefik.io/Middleware, field: spec.routes|chain.middlewares, effect: Traefik drops the route ("middleware does not exist")}
+      - {kind: traefik.io/Middleware, field: spec.routes.middlewares, effect: &dropped Traefik drops the route ("middleware does not exist"), fails: [*foreign]}
+      # Older releases let a chain cross namespaces.
+      - {kind: traefik.io/Middleware, field: spec.chain.middlewares, effect: *dropped}
+      - kind: &middlewares [traefik.io/Middleware, traefik.containo.us/Middleware]
+        field: spec.routes.middlewares.name
+        joined: &provider "@kubernetescrd"
+        effect: *dropped
+        fails:
+          - without: traefik/cross-namespace
+            because: Traefik does not allow with the suffix `@kubernetescrd`
+            effect: Traefik drops the route
+            help: use the plain name of a Middleware in the route's namespace
       - {kind: traefik.io/ServersTransport, field: spec.routes.services, name: "{self.serversTransport}", effect: requests fail ("servers transport not found")}
       - kind: Secret
         field: [spec.basicAuth|digestAuth.secret, spec.forwardAuth.tls.caSecret|certSecret, spec.rateLimit.redis.secret, spec.rateLimit.redis.tls.caSecret|certSecret]
@@ -32,7 +55,7 @@ kinds:
   - group: traefik.io
     kind: IngressRouteTCP
     refers:
-      - {kind: traefik.io/MiddlewareTCP, field: spec.routes.middlewares, effect: Traefik drops the route ("middleware does not exist")}
+      - {kind: traefik.io/MiddlewareTCP, field: spec.routes.middlewares, effect: *dropped, fails: [*foreign]}
       - {kind: traefik.io/ServersTransportTCP, field: spec.routes.services, name: "{self.serversTransport}", effect: connections fail}
   - group: traefik.io
     kind: [ServersTransport, ServersTransportTCP, TLSOption]
@@ -47,17 +70,84 @@ kinds:
   - group: traefik.containo.us
     kind: [IngressRoute, IngressRouteTCP, IngressRouteUDP]
     refers:
-      - {kind: Service, field: spec.routes.services, when: kind == 'Service', effect: Traefik drops the route ("kubernetes service not found")}
+      - {kind: Service, field: spec.routes.services, when: kind == 'Service', effect: Traefik drops the route ("kubernetes service not found"),
+         fails: [*foreign, *alias]}
   - group: traefik.containo.us
     kind: [IngressRoute, Middleware]
     refers:
       - {kind: Secret, field: spec.basicAuth|digestAuth.secret, effect: "Traefik drops the middleware, and every route that uses it"}
     mentions:
       - {kind: traefik.containo.us/Middleware, field: spec.routes|chain.middlewares}
+      - {kind: traefik.containo.us/Middleware, field: spec.routes.middlewares, when: has(self.namespace), effect: *dropped, fails: [*foreign]}
+
+  # crd/kubernetes.go names each object `namespace-name`. Annotations may cross namespaces.
+  - group: networking.k8s.io
+    kind: Ingress
+    when: &served object.spec.ingressClassName.contains('traefik') || object.metadata.annotations['kubernetes.io/ingress.class'].contains('traefik')
+    refers:
+      - {kind: *middlewares, field: &chain "metadata.annotations[traefik.ingress.kubernetes.io/router.middlewares]", joined: *provider, effect: *dropped}
+      - kind: [traefik.io/TLSOption, traefik.containo.us/TLSOption]
+        field: metadata.annotations[traefik.ingress.kubernetes.io/router.tls.options]
+        joined: *provider
+        unless: self == 'default@kubernetescrd'
+        effect: TLS handshakes fail ("unknown TLS options")
+    # ingress/kubernetes.go
+    mentions:
+      - kind: Service
+        field: [spec.rules.http.paths.backend.service, spec.defaultBackend.service]
+        effect: Traefik drops the route
+        fails:
+          - when: target.spec.type == 'ExternalName'
+            without: traefik/ingress-external-names
+            because: Traefik refuses for its type ("externalName services not allowed")
+  # With the default class or another name, the annotation may be left from an earlier controller.
+  - group: networking.k8s.io
+    kind: Ingress
+    refers:
+      - kind: *middlewares
+        field: *chain
+        joined: *provider
+        unless: &classified has(object.spec.ingressClassName) || 'kubernetes.io/ingress.class' in object.metadata.annotations
+        severity: warning
+        effect: *dropped
+    mentions:
+      - {kind: *middlewares, field: *chain, joined: *provider, when: *classified, unless: *served}
+  - group: ""
+    kind: Service
+    mentions:
+      - kind: [traefik.io/ServersTransport, traefik.containo.us/ServersTransport]
+        field: metadata.annotations[traefik.ingress.kubernetes.io/service.serverstransport]
+        joined: *provider
 controllers:
   - name: Traefik
     images: traefik
     charts: traefik
+    fileFlag: configfile
+    files: [/etc/traefik/traefik.toml, /etc/traefik/traefik.yaml, /etc/traefik/traefik.yml, /traefik.toml, /traefik.yaml, /traefik.yml]
+    # Without flags or a mounted file, the configuration is in the environment or in the image.
+    unknown: "!has(self.values) && self.file == null && !self.flags.exists(flag, flag.startsWith('providers.kubernetes'))"
+    features:
+      - name: traefik/cross-namespace
+        versions: ">=2.6"
+        chartVersions: ">=11"
+        flags: &cross-namespace providers.kubernetesCRD.allowCrossNamespace
+        file: *cross-namespace
+        values: *cross-namespace
+        help: "set `providers.kubernetesCRD.allowCrossNamespace: true` in Traefik's values or flags"
+      - name: traefik/external-names
+        versions: ">=2.6"
+        chartVersions: ">=11"
+        flags: &external-names providers.kubernetesCRD.allowExternalNameServices
+        file: *external-names
+        values: *external-names
+        help: "set `providers.kubernetesCRD.allowExternalNameServices: true` in Traefik's values or flags"
+      - name: traefik/ingress-external-names
+        versions: ">=2.6"
+        chartVersions: ">=11"
+        flags: &ingress-external-names providers.kubernetesIngress.allowExternalNameServices
+        file: *ingress-external-names
+        values: *ingress-external-names
+        help: "set `providers.kubernetesIngress.allowExternalNameServices: true` in Traefik's values or flags"
     group: gateway.networking.k8s.io
     when: >-
       self.args.exists(arg, arg.lowerAscii() in ['--providers.kubernetesgateway', '--providers.kubernetesgateway=true'])

@@ -1,4 +1,4 @@
-# VolSync
+# VolSync. Paths are in github.com/backube/volsync.
 version: 1
 kinds:
   - {group: volsync.backube, kind: "*", complete: true}
@@ -9,7 +9,11 @@ kinds:
       - {kind: PersistentVolumeClaim, field: [spec.sourcePVC, spec.*.destinationPVC], effect: &idle nothing is replicated}
       - {kind: Secret, field: spec.restic.repository, keys: [RESTIC_REPOSITORY, RESTIC_PASSWORD], effect: *idle}
       - {kind: Secret, field: spec.rclone.rcloneConfig, keys: rclone.conf, effect: *idle}
-      - {kind: Secret, field: [spec.kopia.repository, spec.rsync.sshKeys, spec.rsyncTLS.keySecret], effect: *idle}
+      - {kind: Secret, field: spec.kopia.repository, effect: *idle}
+      # internal/controller/mover/rsynctls/mover.go, and rsync/mover.go
+      - {kind: Secret, field: spec.rsyncTLS.keySecret, keys: psk.txt, effect: *idle}
+      - {kind: Secret, field: spec.rsync.sshKeys, when: &source object.kind == 'ReplicationSource', keys: [source, source.pub, destination.pub], effect: *idle}
+      - {kind: Secret, field: spec.rsync.sshKeys, unless: *source, keys: [destination, destination.pub, source.pub], effect: *idle}
       - {kind: Secret, field: spec.*.customCA, name: "{self.secretName}", effect: *idle}
       - {kind: ConfigMap, field: spec.*.customCA, name: "{self.configMapName}", effect: *idle}
       - {kind: ServiceAccount, field: spec.*.moverServiceAccount, effect: *idle}
@@ -33,3 +37,18 @@ kinds:
     mayCreate:
       - {kind: [Secret, Service], field: spec.syncthing, name: "volsync-{metadata.name}*"}
       - {kind: Secret, field: spec.rsync, name: "volsync-rsync-*-{metadata.name}"}
+      - {kind: Secret, field: spec.rsyncTLS, name: "volsync-rsync-tls-{metadata.name}", unless: has(self.keySecret)}
+  # internal/controller/volumepopulator_controller.go
+  - group: ""
+    kind: PersistentVolumeClaim
+    refers:
+      - field: spec.dataSourceRef
+        when: self.apiGroup == 'volsync.backube'
+        unless: object.spec.volumeName != ''
+        once: true
+        effect: a new claim stays Pending ("Unable to populate volume"); one that is already bound keeps working
+        fails:
+          # internal/controller/volumehandler/volumehandler.go
+          - when: target.spec.exists(mover, target.spec[mover].copyMethod in ['Direct', 'None'])
+            because: takes no snapshot to fill the claim from
+            help: "set `copyMethod: Snapshot` in the ReplicationDestination"
