@@ -22,6 +22,7 @@ mod finding;
 mod fix;
 mod former;
 mod grouping;
+mod hindrance;
 mod installed;
 #[doc(hidden)]
 pub mod internal;

@@ -5,7 +5,7 @@
 
 use std::any::{Any, TypeId};
 use std::hash::{Hash, Hasher};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use ecow::EcoString;
@@ -26,7 +26,14 @@ pub struct Summaries {
     builds: Mutex<FxHashMap<u64, (Arc<Summary>, Lease)>>,
     /// By the address of the value, the type of the result and a label.
     shared: Mutex<FxHashMap<(usize, TypeId, EcoString), Derived>>,
-    objects_read: Arc<AtomicUsize>,
+    usage: Arc<Usage>,
+}
+
+/// What all summaries of a cache share.
+#[derive(Default)]
+struct Usage {
+    objects_read: AtomicUsize,
+    is_single: AtomicBool,
 }
 
 struct Derived {
@@ -56,7 +63,7 @@ impl Summaries {
             applied: OnceLock::new(),
             stored_as: OnceLock::new(),
             parts: Mutex::default(),
-            objects_read: self.objects_read.clone(),
+            usage: self.usage.clone(),
         });
         let replaced = builds.insert(key, (summary.clone(), Lease::default()));
         drop(builds);
@@ -96,6 +103,11 @@ impl Summaries {
         result
     }
 
+    /// Sets whether each build is analysed only once, so that large parts are not worth keeping.
+    pub fn set_single_use(&self, is_single: bool) {
+        self.usage.is_single.store(is_single, Ordering::Relaxed);
+    }
+
     /// Frees the entries whose [`Lease`] ends.
     pub fn evict(&self, extension: u8) {
         lock(&self.builds).retain(|_, (_, lease)| lease.survives(extension));
@@ -110,7 +122,7 @@ impl Summaries {
 
     /// Returns how many objects were read to derive parts, counted once for each part.
     pub fn objects_read(&self) -> usize {
-        self.objects_read.load(Ordering::Relaxed)
+        self.usage.objects_read.load(Ordering::Relaxed)
     }
 }
 
@@ -121,7 +133,7 @@ pub struct Summary {
     stored_as: OnceLock<[u8; 32]>,
     /// Newest first.
     parts: Mutex<Vec<Part>>,
-    objects_read: Arc<AtomicUsize>,
+    usage: Arc<Usage>,
 }
 
 impl Summary {
@@ -159,6 +171,18 @@ impl Summary {
         self.part_if(|_| true, derive)
     }
 
+    /// Like [`Summary::part_if`], for a part that only a further analysis would read again.
+    pub fn large_part_if<T: Send + Sync + 'static>(
+        &self,
+        holds: impl Fn(&T) -> bool,
+        derive: impl FnOnce(&[Arc<Object>]) -> T,
+    ) -> Arc<T> {
+        if self.usage.is_single.load(Ordering::Relaxed) {
+            return Arc::new(derive(&self.objects));
+        }
+        self.part_if(holds, derive)
+    }
+
     /// Returns a part that has further inputs. It must record them, so that `holds` can tell
     /// whether they are still the same.
     pub fn part_if<T: Send + Sync + 'static>(
@@ -174,7 +198,8 @@ impl Summary {
         if let Some(part) = known.into_iter().find(|part| holds(part)) {
             return part;
         }
-        self.objects_read
+        self.usage
+            .objects_read
             .fetch_add(self.objects.len(), Ordering::Relaxed);
         let part = Arc::new(derive(&self.objects));
         let mut parts = lock(&self.parts);
@@ -250,6 +275,17 @@ mod tests {
             summaries.objects_read()
         });
         assert_eq!(reads, [1, 2, 2, 3, 4, 5, 5, 6]);
+    }
+
+    #[test]
+    fn a_single_analysis_keeps_no_large_part() {
+        let summaries = Summaries::default();
+        let summary = summaries.of(&[object("a")]);
+        let owners = [true, false].map(|is_single| {
+            summaries.set_single_use(is_single);
+            Arc::strong_count(&summary.large_part_if(|_| true, |_| 1))
+        });
+        assert_eq!(owners, [1, 2]);
     }
 
     #[test]

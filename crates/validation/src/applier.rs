@@ -54,7 +54,7 @@ pub(crate) fn applied_by<'a>(
         .as_ref()
         .map(|it| ByAddress(it.node.clone()));
     let owner = (apply == Apply::Normalized).then(|| (component.key.clone(), manifest));
-    let requests = summary.part_if(
+    let requests = summary.large_part_if(
         |known: &Requests| known.apply == apply && known.owner == owner,
         |objects| Requests {
             apply,

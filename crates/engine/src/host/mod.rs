@@ -34,6 +34,7 @@ pub struct Host {
 impl Host {
     /// Creates a host. It reads nothing before the first call of [`Host::project`].
     pub fn new(open: OpenOptions, mut render: RenderOptions<'static>) -> Self {
+        render.is_repeated = true;
         render.cache.get_or_insert_default();
         Host {
             open,

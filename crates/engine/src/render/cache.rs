@@ -77,7 +77,11 @@ impl RenderCache {
         self.evict(0);
     }
 
-    pub(crate) fn record_render(&self) {
+    pub(crate) fn record_render(&self, is_single: bool) {
+        let results = &self.results;
+        let is_first = !results.has_rendered.load(Ordering::Relaxed)
+            && !results.has_aged.load(Ordering::Relaxed);
+        results.summaries.set_single_use(is_single && is_first);
         self.results.has_rendered.store(true, Ordering::Relaxed);
     }
 

@@ -77,6 +77,8 @@ pub struct RenderOptions<'a> {
     pub(crate) unconfirmed: Vec<EcoString>,
     /// Whether the revision is one of two. A cluster then runs it, so it is no template or add-on.
     pub(crate) is_comparison: bool,
+    /// Whether further renders follow with the same `cache`.
+    pub(crate) is_repeated: bool,
     /// The search for entrypoints that selecting them took, with the same `cache`.
     pub(crate) scanned: Option<Arc<flux::internal::Scanned>>,
     /// Makes the render fail before its next build.
@@ -176,7 +178,9 @@ impl Project {
         if options.cancellation.is_stopped() {
             return Err(Error::new("the render was cancelled"));
         }
-        cache.record_render();
+        let is_single =
+            !options.is_comparison && !options.is_repeated && repository.worlds.len() == 1;
+        cache.record_render(is_single);
         for rendered in &mut repository.worlds {
             rendered.versions.replaces_flux_crds = self.upgrades_flux;
             if unconfirmed.contains(&rendered.entrypoint) {
