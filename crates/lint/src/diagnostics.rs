@@ -79,6 +79,7 @@ fn report_group(
     let change = sink
         .change()
         .filter(|_| status.is_some() && first.level == Level::Error);
+    let line = sink.source_map.and_then(|it| embedded_line(first, it));
     let components = group
         .iter()
         .map(|member| member.component.index())
@@ -110,6 +111,7 @@ fn report_group(
         finding = finding.formerly(former::of_diagnostic(&member.key, read.iter().chain(&own)));
     }
     finding = finding.propose(crate::fix::Proposal::converting(first, linked.world));
+    finding.shown_at = line;
     finding.shared.has_placeholder = validation::internal::has_placeholder(first);
     if first.is_community {
         finding = finding.community();
@@ -146,6 +148,12 @@ fn report_group(
     }
 }
 
+/// Returns the line of a diagnostic's value, if its span is a whole file of Helm values.
+fn embedded_line(diagnostic: &Diagnostic, source_map: &SourceMap) -> Option<yaml::Span> {
+    let (text, offset) = diagnostic.position.as_ref()?;
+    crate::embedded::line_in(text, *offset, source_map)
+}
+
 fn is_ignored(
     diagnostic: &Diagnostic,
     entrypoint: &RenderedEntrypoint,
@@ -180,9 +188,12 @@ pub fn unblock_suppressed(
 ) {
     for diagnostic in &mut validation.diagnostics {
         let rule = diagnostic.rule;
-        let comment = source_map.location(diagnostic.span).and_then(|location| {
-            suppression::suppressing_line(rule.id, rule.name, &location, source_map)
-        });
+        let comment = [Some(diagnostic.span), embedded_line(diagnostic, source_map)]
+            .into_iter()
+            .find_map(|span| {
+                let location = source_map.location(span?)?;
+                suppression::suppressing_line(rule.id, rule.name, &location, source_map)
+            });
         if comment.is_some() || is_ignored(diagnostic, entrypoint, config, today) {
             diagnostic.blocks = None;
         }

@@ -16,6 +16,7 @@ mod deadlock;
 mod dependency;
 mod dependents;
 mod diagnostics;
+mod embedded;
 mod failures;
 mod field_type;
 mod finding;

@@ -72,14 +72,19 @@ pub(crate) fn locate(finding: &mut Finding, linked: &Linked<'_>, locate: LocateV
             may_render,
         })
     };
-    for note in &mut finding.details {
-        note.span = find(note.component.as_ref(), None, note.span).or(note.span);
-    }
-    if let Some(span) = find(
+    let own = find(
         finding.components.first(),
         finding.object.as_ref(),
         finding.span,
-    ) {
+    );
+    for note in &mut finding.details {
+        // A note about another object of the chart must not move to the finding's own value.
+        let value = find(note.component.as_ref(), None, note.span);
+        note.span = value
+            .filter(|it| Some(*it) != own.or(finding.span))
+            .or(note.span);
+    }
+    if let Some(span) = own {
         placement::place(finding, span, false, false);
     }
 }

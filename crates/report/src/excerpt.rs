@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
-use lint::SecretMask;
 use lint::Severity;
 use lint::internal::is_untyped_document;
 use serde::{Deserialize, Serialize};
@@ -45,17 +44,12 @@ pub(crate) fn quote(location: &Location, severity: Severity, renderer: &Renderer
 impl Excerpt {
     /// Returns the lines at a span that starts in the line `number`, unless they must not be shown.
     pub fn new(file: &SourceFile, span: Span, number: u32) -> Option<Self> {
-        struct Mask(SecretMask);
-
         let raw = file.line(number)?;
         if raw.len() > LINE_LIMIT || is_untyped_document(file, span) {
             return None;
         }
-        let mask = yaml::internal::derived(file, || Mask(SecretMask::new(&file.name, &file.text)));
-        let masked = |at: u32| {
-            mask.0
-                .apply(at as usize - 1, file.line(at).unwrap_or_default())
-        };
+        let mask = lint::internal::mask_of(file);
+        let masked = |at: u32| mask.apply(at as usize - 1, file.line(at).unwrap_or_default());
         let keys = enclosing(file, number);
         let first = keys.first().copied().unwrap_or(number);
         let (line, hidden) = masked(number);

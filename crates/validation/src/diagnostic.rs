@@ -83,6 +83,9 @@ pub struct Diagnostic {
     pub(crate) is_lowered: bool,
     /// Whether the rejected value contains `${`.
     pub(crate) has_placeholder: bool,
+    /// The string at `span`, if that is a file of Helm values, and the position of the value in it.
+    #[doc(hidden)]
+    pub position: Option<(yaml::Node, usize)>,
     /// The edit that the help describes, if the span is that of the word.
     pub(crate) correction: Option<Correction>,
     pub(crate) premise: Option<VersionPremise>,
@@ -140,6 +143,7 @@ impl Diagnostic {
             is_silent: false,
             is_lowered: false,
             has_placeholder: false,
+            position: None,
             correction: None,
             premise: None,
             conversion: None,

@@ -108,34 +108,48 @@ impl<'a> Field<'a> {
         })
     }
 
-    /// Searches `spec.values`, then the ConfigMaps in `valuesFrom`.
+    /// Returns the location of the value in `spec.values`, or of the ConfigMap's text that has it.
     pub fn in_values(&self, cluster: &Cluster<'_>, applied: &Applied<'_>) -> Option<Span> {
-        let release = applied.component;
-        let inline = release
-            .field(&["spec", "values"])
-            .and_then(|values| self.search(values));
-        inline
-            .or_else(|| {
-                release
-                    .value_sources()
-                    .iter()
-                    .rev()
-                    .filter(|source| source.reference.kind == "ConfigMap")
-                    .filter_map(|source| {
-                        inputs::find(cluster.entrypoint, release, &source.reference)
-                    })
-                    .flat_map(|(_, object)| inputs::data(object))
-                    .find_map(|(node, text)| {
-                        self.search(&yaml::manifest_to_json(&text, FileId::NONE, false).ok()?)?;
-                        Some(node.span)
-                    })
-            })
-            .filter(|span| !span.is_none())
+        let (span, text) = self.best_match(cluster, applied)?;
+        Some(text.map_or(span, |it| it.span)).filter(|span| !span.is_none())
     }
 
-    /// Returns the matching value that shares the most trailing keys with this field. A match
-    /// under another key counts only if it is distinctive and the only one.
-    fn search(&self, values: &Node) -> Option<Span> {
+    /// Returns the ConfigMap's text that has the value, and the position in it.
+    pub fn in_text(&self, cluster: &Cluster<'_>, applied: &Applied<'_>) -> Option<(Node, usize)> {
+        let (span, text) = self.best_match(cluster, applied)?;
+        Some((text?, span.start as usize))
+    }
+
+    /// Searches `spec.values` and the ConfigMaps in `valuesFrom`. Of equal matches, the stronger
+    /// layer wins. The span of a match in a ConfigMap is relative to its text.
+    fn best_match(
+        &self,
+        cluster: &Cluster<'_>,
+        applied: &Applied<'_>,
+    ) -> Option<(Span, Option<Node>)> {
+        let release = applied.component;
+        let sources = release
+            .value_sources()
+            .iter()
+            .filter(|it| it.reference.kind == "ConfigMap");
+        let stored = sources
+            .filter_map(|source| inputs::find(cluster.entrypoint, release, &source.reference))
+            .flat_map(|(_, object)| inputs::data(object).into_iter().rev())
+            .filter_map(|(node, text)| {
+                let values = yaml::manifest_to_json(&text, FileId::NONE, false).ok()?;
+                Some((self.search(&values)?, Some(node.clone())))
+            });
+        let inline = release
+            .field(&["spec", "values"])
+            .and_then(|it| self.search(it));
+        let all = stored.chain(inline.map(|found| (found, None)));
+        let ((_, span), text) = all.max_by_key(|((shared, _), _)| *shared)?;
+        Some((span, text))
+    }
+
+    /// Returns the matching value that shares the most trailing keys with this field, and their
+    /// number. A match under another key counts only if it is distinctive and the only one.
+    fn search(&self, values: &Node) -> Option<(usize, Span)> {
         let mut matches = Vec::new();
         walk(values, &mut Vec::new(), &mut |keys, value| {
             let Some(key) = keys.last() else { return };
@@ -157,7 +171,7 @@ impl<'a> Field<'a> {
             }
         });
         let (shared, span) = matches.iter().rev().max_by_key(|(shared, _)| *shared)?;
-        (*shared > 0 || matches.len() == 1).then_some(*span)
+        (*shared > 0 || matches.len() == 1).then_some((*shared, *span))
     }
 }
 

@@ -82,7 +82,11 @@ pub(crate) fn check_object(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Vec<
     });
     let diagnose = |fault: &Fault| {
         let traced = trace(cluster, applied, &node, &fault.violation)?;
-        let diagnostic = describe::fault(cluster, applied, fault, &traced);
+        let mut diagnostic = describe::fault(cluster, applied, fault, &traced);
+        if !locate::is_located(fault.violation.span) {
+            let field = Field::at_span(&node, fault.violation.span);
+            diagnostic.position = field.and_then(|it| it.in_text(cluster, applied));
+        }
         match instance::effect(cluster, applied, &node, &fault.violation) {
             Effect::None => {}
             Effect::Unknown => {

@@ -5,7 +5,6 @@ use std::sync::{Mutex, PoisonError};
 
 use ecow::EcoString;
 use flux::internal::{Layer, Probe};
-use lint::SecretMask;
 use lint::internal::{Subject, ValueQuery};
 use model::internal::ValuePath;
 use model::{Identity, Object};
@@ -120,15 +119,11 @@ fn has_name(text: &str, name: &str) -> bool {
 
 /// Whether reports show the line of a span. At a masked one, the finding's names would be masked too.
 fn is_shown(span: Span, source_map: &SourceMap) -> bool {
-    struct Mask(SecretMask);
-
     let is_clear = || {
         let location = source_map.location(span)?;
         let file = source_map.get(location.span.file)?;
-        let mask = yaml::internal::derived(&file, || Mask(SecretMask::new(&file.name, &file.text)));
-        let (_, hidden) = mask
-            .0
-            .apply(location.line as usize - 1, file.line(location.line)?);
+        let mask = lint::internal::mask_of(&file);
+        let (_, hidden) = mask.apply(location.line as usize - 1, file.line(location.line)?);
         Some(hidden.is_none())
     };
     is_clear() == Some(true)

@@ -17,6 +17,15 @@ use crate::Finding;
 pub use mask::{SecretMask, is_untyped_document};
 pub use redactor::{Redactor, matcher, with_names_of};
 
+/// Returns the mask of a file's lines, which is computed once.
+pub fn mask_of(file: &yaml::SourceFile) -> std::sync::Arc<SecretMask> {
+    // The type identifies the derived value, and others derive a mask too.
+    struct Lines(std::sync::Arc<SecretMask>);
+
+    let derive = || Lines(SecretMask::new(&file.name, &file.text).into());
+    yaml::internal::derived(file, derive).0.clone()
+}
+
 /// Replaces the Secret values that the findings point at with asterisks.
 /// [`Redactor::findings`] also covers values from other locations.
 ///

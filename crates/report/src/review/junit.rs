@@ -1,6 +1,6 @@
 //! Renders a review as JUnit XML, with one test case per affected component.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::document::{Gate, Item, Review};
 use crate::junit::{self, Case, Failure, Suite};
@@ -15,8 +15,19 @@ impl Review {
             let line = format!("{}: {}\n", change.action.name(), change.summary);
             case(&mut by_name, &change.name).output += &line;
         }
+        let failing = BTreeSet::from_iter(
+            self.findings
+                .iter()
+                .filter_map(|it| Some(it.components.first()?.as_str())),
+        );
         for item in &self.findings {
             let name = item.components.first().map_or("repository", String::as_str);
+            // A change is named without its kind.
+            let short = name.split_once('/').map(|(_, short)| short);
+            let short = short.filter(|short| !failing.contains(short));
+            if let Some(change) = short.and_then(|short| by_name.remove(short)) {
+                case(&mut by_name, name).output += &change.output;
+            }
             case(&mut by_name, name).add(self.problem(item), item.severity() >= gate.threshold);
         }
         let mut cases = Vec::from_iter(by_name.into_values());
