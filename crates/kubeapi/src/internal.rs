@@ -4,3 +4,4 @@ pub mod pods;
 pub mod quantity;
 pub mod redact;
 pub mod selector;
+pub mod workload;
