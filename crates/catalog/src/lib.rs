@@ -13,7 +13,9 @@ mod controllers;
 mod conventions;
 mod copies;
 mod creation;
+mod embedded;
 mod expression;
+mod features;
 mod fields;
 mod format;
 mod ineffective;
@@ -21,6 +23,7 @@ mod installers;
 pub mod lifecycle;
 mod links;
 mod lookup;
+mod obstacles;
 mod operands;
 mod path;
 mod persistence;
@@ -29,6 +32,7 @@ pub mod pods;
 mod preexisting;
 mod references;
 pub mod runtime;
+mod stored;
 mod types;
 
 pub use fields::{expand_name, named};
@@ -55,15 +59,34 @@ pub const GATEWAY_GROUP: &str = "gateway.networking.k8s.io";
 pub mod internal {
     pub use crate::catalog::Catalog;
     pub use crate::controllers::{Controller, Demand, Release, RequiredApi};
+    pub use crate::embedded::Syntax;
+    pub use crate::features::{Coverage, Feature};
     pub use crate::installers::{Defined, contains_words};
     pub use crate::links::{Link, Strength, Target};
+    pub use crate::obstacles::Obstacle;
     pub use crate::operands::Operand;
     pub use crate::persistence::{Persistence, requests_storage};
     pub use crate::platform::{Offer, Sought, Tier};
     pub use crate::preexisting::matches_pattern;
 
-    /// Returns the references of a workload's pods to Secrets, ConfigMaps and ServiceAccounts.
-    pub fn pod_references(object: crate::Resource<'_>) -> Vec<crate::Reference> {
-        crate::pods::references(object)
+    pub use crate::stored::{Stored, stored_values};
+
+    use crate::pods::{self, PodReference};
+    use crate::{Reference, Resource};
+    use kubeapi::internal::workload::Pod;
+
+    /// Returns the references of a workload's pod to Secrets, ConfigMaps and ServiceAccounts.
+    pub fn pod_references(object: Resource<'_>, pod: &Pod) -> Vec<Reference> {
+        pods::references_of(object, pod)
+    }
+
+    /// Like [`pods::needs`], for one of the object's pods.
+    pub fn pod_needs(object: Resource<'_>, pod: &Pod) -> Vec<PodReference> {
+        pods::needs_of(object, pod)
+    }
+
+    /// Whether a workload is neither suspended nor scaled to zero.
+    pub fn is_active(object: Resource<'_>) -> bool {
+        pods::is_active(object)
     }
 }

@@ -2,10 +2,11 @@
 
 use ecow::EcoString;
 use kubeapi::internal::pods;
-use rustc_hash::FxHashSet;
+use kubeapi::internal::workload::{Container, Pod, Source, Volume};
 use yaml::{Node, Span};
 
-use crate::fields::{get, list, named};
+use crate::catalog::Catalog;
+use crate::fields::{list, named};
 use crate::references::{Part, Reference, Usage};
 use crate::types::{GroupKind, Resource};
 
@@ -33,42 +34,65 @@ impl PodReference {
 }
 
 /// The pod template of a workload.
+#[non_exhaustive]
 pub struct PodTemplate<'a> {
     /// The pod's `spec`.
     pub spec: &'a Node,
-    /// `volumeClaimTemplates`.
-    claims: &'a [Node],
 }
 
 /// Returns the resources that a workload's pods require. Empty if the object starts no pods.
 pub fn needs(object: Resource<'_>) -> Vec<PodReference> {
-    let Some(pods) = template(object) else {
-        return Vec::new();
-    };
+    let pod = built_in(object).map(Pod::new);
+    pod.map_or_else(Vec::new, |pod| needs_of(object, &pod))
+}
+
+/// Returns the pod template of a built-in workload.
+fn built_in(object: Resource<'_>) -> Option<&Node> {
+    object
+        .node
+        .path(pods::template_path(object.group, object.kind)?)
+}
+
+impl Catalog {
+    /// Returns the model of each pod template of a built-in workload or a custom resource.
+    pub fn pods(&self, object: Resource<'_>) -> Vec<Pod> {
+        let templates = built_in(object).map_or_else(|| self.pod_templates(object), |it| vec![it]);
+        templates.into_iter().map(Pod::new).collect()
+    }
+}
+
+/// Like [`needs`], for one of the object's pods.
+pub(crate) fn needs_of(object: Resource<'_>, pod: &Pod) -> Vec<PodReference> {
     let mut needs = Vec::new();
-    if let Some((name, span)) = service_account(pods.spec).filter(|(name, _)| name != "default") {
+    if !starts_at_once(object) {
+        return needs;
+    }
+    if let Some((name, span)) = service_account(&pod.spec).filter(|(name, _)| name != "default") {
         add(&mut needs, "", "ServiceAccount", name, span);
     }
-    needs.extend(admission_classes(pods.spec));
-    for claim in pods.claims {
+    needs.extend(admission_classes(&pod.spec));
+    for claim in list(object.node, "spec.volumeClaimTemplates") {
         class_of(claim, &mut needs);
     }
-    for volume in list(pods.spec, "volumes") {
+    for volume in &pod.volumes {
         volume_needs(volume, &mut needs);
     }
-    for containers in ["initContainers", "containers"] {
-        for container in list(pods.spec, containers) {
-            container_needs(container, &mut needs);
-        }
-    }
+    needs.extend(variable_needs(pod));
     needs
 }
 
-/// Returns the references of the pods that a workload starts at once or on a schedule.
+/// Returns the references of the pods of a built-in workload.
 pub(crate) fn references(object: Resource<'_>) -> Vec<Reference> {
-    let Some(spec) = active_spec(object) else {
+    let pod = built_in(object).map(Pod::new);
+    pod.map_or_else(Vec::new, |pod| references_of(object, &pod))
+}
+
+/// Returns the references of a pod that its workload starts at once or on a schedule.
+pub(crate) fn references_of(object: Resource<'_>, pod: &Pod) -> Vec<Reference> {
+    if !is_active(object) {
         return Vec::new();
-    };
+    }
+    let spec = &pod.spec;
     let namespace = object.namespace;
     let account = service_account(spec).map(|name| {
         Reference::new(
@@ -85,23 +109,17 @@ pub(crate) fn references(object: Resource<'_>) -> Vec<Reference> {
                 .map(|name| Reference::new(Usage::PullSecret, GroupKind::SECRET, namespace, name)),
         );
     }
-    let (mut needs, mut mounted) = (Vec::new(), FxHashSet::default());
-    for container in list(spec, "initContainers")
-        .iter()
-        .chain(list(spec, "containers"))
-    {
-        container_needs(container, &mut needs);
-        mounted.extend(
-            list(container, "volumeMounts")
-                .iter()
-                .map(|mount| mount.str_at(&["name"])),
-        );
-    }
-    add_config_references(&mut found, needs, Usage::Env, namespace);
-    for volume in list(spec, "volumes") {
-        let usage = match mounted.contains(&volume.str_at(&["name"])) {
-            true => Usage::Volume,
-            false => Usage::UnmountedVolume,
+    add_config_references(
+        &mut found,
+        variable_needs(pod).collect(),
+        Usage::Env,
+        namespace,
+    );
+    for volume in &pod.volumes {
+        let usage = if pod.uses_volume(&volume.name) {
+            Usage::Volume
+        } else {
+            Usage::UnmountedVolume
         };
         let mut needs = Vec::new();
         volume_needs(volume, &mut needs);
@@ -112,14 +130,23 @@ pub(crate) fn references(object: Resource<'_>) -> Vec<Reference> {
 
 /// Returns the spec of the pods that a workload starts at once or on a schedule.
 pub(crate) fn active_spec(object: Resource<'_>) -> Option<&Node> {
-    (template(object).map(|pods| pods.spec)).or_else(|| scheduled_spec(object))
+    let custom = || Catalog::built_in().pod_templates(object).into_iter().next();
+    built_in(object)
+        .or_else(custom)
+        .filter(|_| is_active(object))?
+        .get("spec")
 }
 
-/// Returns the pod spec of a CronJob that is not suspended.
-fn scheduled_spec(object: Resource<'_>) -> Option<&Node> {
-    let is_active = (object.group, object.kind) == ("batch", "CronJob")
-        && get(object.node, "spec.suspend").and_then(Node::as_bool) != Some(true);
-    is_active.then(|| pods::spec(object.group, object.kind, object.node))?
+/// Whether a workload is neither suspended nor scaled to zero.
+pub(crate) fn is_active(object: Resource<'_>) -> bool {
+    let field = |name| object.node.path(&["spec", name]);
+    field("suspend").and_then(Node::as_bool) != Some(true)
+        && field("replicas").and_then(Node::as_i64) != Some(0)
+}
+
+/// Whether a built-in workload starts pods when it is applied, and so is not healthy without them.
+fn starts_at_once(object: Resource<'_>) -> bool {
+    object.kind != "CronJob" && built_in(object).is_some() && is_active(object)
 }
 
 /// Adds a reference for each Secret and ConfigMap in `needs`, or one for each of its keys.
@@ -173,19 +200,8 @@ pub fn service_account(spec: &Node) -> Option<(EcoString, Span)> {
 /// Returns the template of the pods that a workload starts when it is applied. CronJobs,
 /// suspended Jobs and workloads scaled to zero start none.
 pub fn template(object: Resource<'_>) -> Option<PodTemplate<'_>> {
-    let spec = object.node.get("spec")?;
-    let is = |field: &str, value: i64| spec.get(field).and_then(Node::as_i64) == Some(value);
-    let suspended = || spec.get("suspend").and_then(Node::as_bool) == Some(true);
-    let is_idle = match object.kind {
-        "CronJob" => true,
-        "Job" => suspended(),
-        _ => is("replicas", 0),
-    };
-    let pod = pods::spec(object.group, object.kind, object.node).filter(|_| !is_idle)?;
-    Some(PodTemplate {
-        spec: pod,
-        claims: list(spec, "volumeClaimTemplates"),
-    })
+    let spec = built_in(object)?.get("spec")?;
+    starts_at_once(object).then_some(PodTemplate { spec })
 }
 
 /// Adds the StorageClass of a claim, unless the class is empty or the claim sets `volumeName`.
@@ -200,81 +216,47 @@ fn class_of(claim: &Node, needs: &mut Vec<PodReference>) {
     }
 }
 
-fn volume_needs(volume: &Node, needs: &mut Vec<PodReference>) {
-    if let Some(secret) = volume.get("secret") {
-        push(needs, secret, "Secret", "secretName");
+fn volume_needs(volume: &Volume, needs: &mut Vec<PodReference>) {
+    needs.extend(volume.sources.iter().filter_map(required));
+    if let Some((name, span)) = named(&volume.node, "persistentVolumeClaim.claimName") {
+        add(needs, "", "PersistentVolumeClaim", name, span);
     }
-    if let Some(map) = volume.get("configMap") {
-        push(needs, map, "ConfigMap", "name");
+    if let Some((name, span)) = named(&volume.node, "csi.nodePublishSecretRef.name") {
+        add(needs, "", "Secret", name, span);
     }
-    if let Some(claim) = volume.get("persistentVolumeClaim") {
-        push(needs, claim, "PersistentVolumeClaim", "claimName");
-    }
-    if let Some(secret) = volume.path(&["csi", "nodePublishSecretRef"]) {
-        push(needs, secret, "Secret", "name");
-    }
-    if let Some(claim) = volume.path(&["ephemeral", "volumeClaimTemplate"]) {
+    if let Some(claim) = volume.node.path(&["ephemeral", "volumeClaimTemplate"]) {
         class_of(claim, needs);
-    }
-    for source in volume
-        .path(&["projected", "sources"])
-        .map_or(&[][..], Node::items)
-    {
-        if let Some(secret) = source.get("secret") {
-            push(needs, secret, "Secret", "name");
-        }
-        if let Some(map) = source.get("configMap") {
-            push(needs, map, "ConfigMap", "name");
-        }
     }
 }
 
-fn container_needs(container: &Node, needs: &mut Vec<PodReference>) {
-    for variable in list(container, "env") {
-        env_needs(variable, needs);
-    }
-    for source in list(container, "envFrom") {
-        env_from_needs(source, needs);
-    }
+fn variable_needs(pod: &Pod) -> impl Iterator<Item = PodReference> {
+    pod.containers
+        .iter()
+        .flat_map(Container::sources)
+        .filter_map(required)
 }
 
 /// Adds the resource that an `env` entry requires.
 pub fn env_needs(variable: &Node, needs: &mut Vec<PodReference>) {
-    if let Some(secret) = variable.path(&["valueFrom", "secretKeyRef"]) {
-        push(needs, secret, "Secret", "name");
-    }
-    if let Some(map) = variable.path(&["valueFrom", "configMapKeyRef"]) {
-        push(needs, map, "ConfigMap", "name");
-    }
+    needs.extend(Source::of_variable(variable).as_ref().and_then(required));
 }
 
 /// Adds the resource that an `envFrom` entry requires.
 pub fn env_from_needs(source: &Node, needs: &mut Vec<PodReference>) {
-    if let Some(secret) = source.get("secretRef") {
-        push(needs, secret, "Secret", "name");
-    }
-    if let Some(map) = source.get("configMapRef") {
-        push(needs, map, "ConfigMap", "name");
-    }
+    needs.extend(Source::of_env_from(source).as_ref().and_then(required));
 }
 
-fn push(needs: &mut Vec<PodReference>, reference: &Node, kind: &'static str, field: &str) {
-    if reference.get("optional").and_then(Node::as_bool) == Some(true) {
-        return;
-    }
-    if let Some((name, span)) = named(reference, field) {
-        let selectors = list(reference, "items").iter().chain([reference]);
-        let keys = selectors
-            .filter_map(|selector| Part::at(selector, "key"))
-            .collect();
-        needs.push(PodReference {
-            group: "",
-            kind,
-            name,
-            span,
-            keys,
-        });
-    }
+fn required(source: &Source) -> Option<PodReference> {
+    (!source.is_optional()).then(|| PodReference {
+        group: "",
+        kind: source.kind,
+        name: source.name.clone(),
+        span: source.span,
+        keys: source
+            .selectors()
+            .filter_map(|it| Part::at(it, "key"))
+            .collect(),
+    })
 }
 
 fn add(

@@ -54,7 +54,8 @@ fn catalog_names(
         kind: Some(kind),
         namespace: namespace.filter(|it| !it.is_empty()),
     };
-    let pods = pod_references(object).into_iter();
+    let pods = catalog.pods(object);
+    let pods = pods.iter().flat_map(|pod| pod_references(object, pod));
     let declared = catalog
         .links(object, &scopes)
         .into_iter()

@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kubeapi::internal::workload::Pod;
+use link::internal::resource;
 use model::{Object, ObjectId, Problem};
 use rustc_hash::FxHashMap;
 use transition::Fate;
-use yaml::{Node, Step};
+use yaml::Node;
 
 use crate::changes::{Version, differs};
 use crate::details::{images, skip_reason};
@@ -22,7 +24,23 @@ impl Changes<'_> {
         let configs = self.changed_configs();
         let mut restarts = BTreeMap::new();
         for pair in &self.compared.transition.paired {
-            if self.compared.head.object(pair.head).is_some_and(runs_pods)
+            // An unchanged workload restarts only for its configuration, its chart or its owner.
+            let may_restart = pair.is_changed
+                || pair.moved.is_some()
+                || !configs.is_empty()
+                || changed.contains(&pair.head.component().index());
+            if may_restart
+                && let Some(object) = self
+                    .compared
+                    .head
+                    .object(pair.head)
+                    .filter(|it| replaces_pods(it))
+                && let Some(pod) = self
+                    .compared
+                    .transition
+                    .catalog
+                    .pods(resource(object))
+                    .first()
                 && let (Some(old), Some(new)) = (self.in_base(pair.base), self.in_head(pair.head))
             {
                 let reason = if pair.moved == Some(Fate::Deleted) {
@@ -38,7 +56,7 @@ impl Changes<'_> {
                 {
                     Some("its pod template differs on every upgrade".into())
                 } else {
-                    reload_reason(&new, &configs)
+                    reload_reason(&new, pod, &configs)
                 };
                 restarts.extend(reason.map(|reason| (new.id, self.consequence(&new, &reason))));
             }
@@ -71,12 +89,11 @@ impl Changes<'_> {
     }
 }
 
-fn runs_pods(object: &Object) -> bool {
-    object.identity.group == "apps"
-        && matches!(
-            object.identity.kind.as_str(),
-            "Deployment" | "StatefulSet" | "DaemonSet"
-        )
+/// Whether a workload keeps pods running, and replaces them when its template changes.
+fn replaces_pods(object: &Object) -> bool {
+    !matches!(object.identity.group.as_str(), "" | "batch")
+        && object.identity.kind != "ReplicaSet"
+        && object.node.path(TEMPLATE).is_some()
         && object
             .node
             .path(&["spec", "replicas"])
@@ -115,7 +132,7 @@ fn has_unstable_template(workload: &Version<'_>) -> bool {
 }
 
 /// Names a changed object for which the annotations of Stakater Reloader request a restart.
-fn reload_reason(workload: &Version<'_>, configs: &Configs<'_>) -> Option<String> {
+fn reload_reason(workload: &Version<'_>, pod: &Pod, configs: &Configs<'_>) -> Option<String> {
     let template = workload
         .node
         .path(TEMPLATE)
@@ -126,6 +143,11 @@ fn reload_reason(workload: &Version<'_>, configs: &Configs<'_>) -> Option<String
             .find_map(|node| node.str_at(&["metadata", "annotations", key]))
     };
     ["ConfigMap", "Secret"].into_iter().find_map(|kind| {
+        let used = || {
+            pod.sources()
+                .filter(|it| it.kind == kind)
+                .map(|it| it.name.as_str())
+        };
         let prefix = format!("{}.reloader.stakater.com", kind.to_lowercase());
         let listed = annotation(&format!("{prefix}/reload")).unwrap_or_default();
         let mut names: Vec<_> = listed.split(',').map(str::trim).collect();
@@ -135,7 +157,7 @@ fn reload_reason(workload: &Version<'_>, configs: &Configs<'_>) -> Option<String
         ]
         .contains(&Some("true"))
         {
-            names.extend(references(template, kind));
+            names.extend(used());
         }
         let (cluster, namespace) = (
             workload.owner.cluster.as_str(),
@@ -143,26 +165,9 @@ fn reload_reason(workload: &Version<'_>, configs: &Configs<'_>) -> Option<String
         );
         let changed = |name: &str| configs.get(&[cluster, namespace, kind, name]).copied();
         if annotation("reloader.stakater.com/search") == Some("true") {
-            let used = references(template, kind).into_iter();
-            names.extend(used.filter(|name| changed(name) == Some(true)));
+            names.extend(used().filter(|name| changed(name) == Some(true)));
         }
         let name = names.into_iter().find(|name| changed(name).is_some())?;
         Some(format!("Reloader reacts to {kind} `{name}`"))
     })
-}
-
-/// Returns the names of the ConfigMaps or Secrets that a pod uses, including optional ones.
-fn references<'a>(template: &'a Node, kind: &str) -> Vec<&'a str> {
-    let mut names = Vec::new();
-    template.each_scalar(&mut |path, value| {
-        if let [.., Step::Key(parent), Step::Key("name" | "secretName")] = path
-            && parent
-                .trim_end_matches("Ref")
-                .trim_end_matches("Key")
-                .eq_ignore_ascii_case(kind)
-        {
-            names.extend(value.as_str());
-        }
-    });
-    names
 }

@@ -9,13 +9,16 @@ use model::internal::Summary;
 pub use crate::build::assemble::{Inputs, Validate};
 pub use crate::build::base::{Base, History};
 pub use crate::build::events::graph_with_likely_edges;
+pub use crate::build::installations::Installation;
+pub use crate::build::kubelet::{Fault, Refusal, lacks_port};
 pub use crate::build::preexisting::is_declarable;
 pub use crate::build::readiness::Waiters;
+pub use crate::query::container::{Channel, Files, LinkedContainer, Setting};
 pub use crate::query::retry_budget::fails_installation;
 pub use crate::query::unblocked::{Obstacle, Unblocked};
 use crate::types::KindKey;
-pub use crate::types::broken_reference::Declared;
-pub use crate::types::fields::has_value;
+pub use crate::types::broken_reference::{Declared, Hindrance, Withheld};
+pub use crate::types::fields::{has_value, resource};
 pub use crate::types::missing::{Doubt, Gap, Guess, Missing, Slip, Suspect, Suspicion};
 pub use crate::types::runtime::{Escalation, MissingKey, Stall, Unhealthy};
 pub use crate::types::timing::QueueRemedy;
@@ -114,6 +117,33 @@ pub fn broken_references<'a>(
 ) -> impl Iterator<Item = (&'a BrokenReference, &'a Import, Option<&'a Declared>)> {
     (linked.all_broken_references())
         .map(|(it, import)| (it, import, linked.declared.get(&it.import)))
+}
+
+/// Returns the keys that the controller of an object keeps overwriting in its Secrets.
+pub fn written_keys(linked: &Linked<'_>, object: &model::Object) -> Option<catalog::Keys> {
+    linked
+        .exports
+        .catalog
+        .writes(crate::types::resource(object))
+}
+
+/// Returns the installations of the catalog's controllers.
+pub fn installations<'a>(linked: &'a Linked<'_>) -> &'a [Installation] {
+    &linked.exports.installations
+}
+
+/// Returns why an object that requests a resource does not create it.
+pub fn withheld<'a>(linked: &'a Linked<'_>, resource: &ClusterResourceRef) -> Option<&'a Withheld> {
+    linked.exports.withheld(resource)
+}
+
+/// Returns why a producer of a Secret or ConfigMap leaves out a key.
+pub fn withheld_key(
+    linked: &Linked<'_>,
+    resource: &ClusterResourceRef,
+    key: &str,
+) -> Option<Withheld> {
+    linked.withheld_key(resource, key)
 }
 
 /// Returns the kind, with or without `Cluster` in front, under which a missing object exists.

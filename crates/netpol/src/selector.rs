@@ -29,11 +29,6 @@ pub(crate) fn items<'a>(node: &'a Node, path: &[&str]) -> &'a [Node] {
     node.path(path).map_or(&[], Node::items)
 }
 
-/// Iterates over the containers of a pod template, including init containers.
-pub(crate) fn containers(pod: &Node) -> impl Iterator<Item = &Node> {
-    (["containers", "initContainers"].into_iter()).flat_map(|field| items(pod, &["spec", field]))
-}
-
 pub(crate) fn labels(node: Option<&Node>) -> Labels {
     let entries = node.into_iter().flat_map(Node::entries);
     entries

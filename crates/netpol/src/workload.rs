@@ -3,9 +3,10 @@
 use std::fmt;
 
 use ecow::EcoString;
+use kubeapi::internal::workload::Pod;
 use yaml::{Node, Span};
 
-use crate::selector::{Labels, containers, is_known, items, labels};
+use crate::selector::{Labels, is_known, labels};
 use crate::service::{Port, PortValue};
 
 /// An object that runs pods.
@@ -35,10 +36,15 @@ pub struct Workload {
 impl Workload {
     /// Reads a built-in workload. Returns `None` for other kinds.
     pub fn from_object(object: &Node) -> Option<Self> {
-        let pod = object.path(kubeapi::internal::pods::template_path_of(object)?)?;
+        Some(Workload::new(object, &Pod::of_built_in(object)?))
+    }
+
+    pub(crate) fn new(object: &Node, pod: &Pod) -> Self {
         let mut workload = Workload::custom(
             object,
-            pod.path(&["metadata", "labels"]).unwrap_or(&Node::null()),
+            pod.template
+                .path(&["metadata", "labels"])
+                .unwrap_or(&Node::null()),
         );
         // Unlike the other labels, the selector also matches the old pods during a rollout.
         let selector = labels(object.path(&["spec", "selector", "matchLabels"]));
@@ -52,18 +58,15 @@ impl Workload {
         }
         let replicas = object.path(&["spec", "replicas"]).and_then(Node::as_i64);
         workload.is_replicated = workload.kind == "DaemonSet" || replicas > Some(1);
-        workload.host_network =
-            pod.path(&["spec", "hostNetwork"]).and_then(Node::as_bool) == Some(true);
-        let ports = containers(pod)
-            .flat_map(|container| items(container, &["ports"]))
-            .filter_map(|port| {
-                Some((
-                    port.str_at(&["name"])?.into(),
-                    Port::read(port, "containerPort")?,
-                ))
-            });
+        workload.host_network = pod.spec.get("hostNetwork").and_then(Node::as_bool) == Some(true);
+        let ports = pod.ports().filter_map(|port| {
+            Some((
+                port.str_at(&["name"])?.into(),
+                Port::read(port, "containerPort")?,
+            ))
+        });
         workload.named_ports = Some(ports.collect());
-        Some(workload)
+        workload
     }
 
     /// Describes a custom resource whose operator creates pods with a mapping of labels.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use catalog::internal::Catalog;
+use kubeapi::internal::workload::Pod;
 use netpol::internal::{Inference, Inferred, Manifest, Origin, summaries};
 use netpol::{Evaluator, Network, Peer, Reason, Service, Workload};
 use packagespec::{Diagnostic, Str};
@@ -59,8 +60,10 @@ impl Compiler<'_> {
         let nodes: Vec<_> = (objects.clone())
             .map(|at| (content(at), self.declared_selector(at).cloned()))
             .collect();
+        let pods = Vec::from_iter(nodes.iter().map(|(node, _)| Pod::of_built_in(node)));
         let manifests = objects.zip(&nodes).map(|(at, (node, selector))| Manifest {
             node,
+            pod: pods[at].as_ref(),
             unit: self.objects[at].instance.unwrap_or(usize::MAX),
             is_authored: self.body_of(at).is_none(),
             selector: selector.as_ref(),

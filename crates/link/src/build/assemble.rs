@@ -25,6 +25,7 @@ use crate::build::preexisting::Preexisting;
 use crate::build::surroundings::Surroundings;
 use crate::build::unrendered::has_unknown_objects;
 use crate::build::waits::suspended_sources;
+use crate::build::workloads::Workloads;
 use crate::types::{Event, Import, Inventory, Reason, Stages, object_id};
 
 /// Optional inputs in addition to the repository and its configuration.
@@ -102,6 +103,10 @@ impl<'a> Linked<'a> {
         } else {
             Summaries::default().of_entrypoint(world)
         };
+        let workloads: Vec<_> = summaries
+            .par_iter()
+            .map(|summary| Workloads::of(summary, &catalog))
+            .collect();
         let ((exports, effects, found), (validation, (is_incomplete, inventory, stages, given))) =
             rayon::join(
                 || exports_and_imports(world, &values, &ranked, &contracts, catalog, &summaries),
@@ -110,7 +115,11 @@ impl<'a> Linked<'a> {
                         let components = world.components.iter();
                         (
                             components.clone().map(has_unknown_objects).collect(),
-                            Inventory::new(world, &ranked, &summaries),
+                            Inventory::new(world, &ranked, &summaries, &|id| {
+                                let mut pods =
+                                    workloads[id.component().index()].of_object(id.index());
+                                pods.next().map(|it| &it.pod.template)
+                            }),
                             components.map(|it| Stages::of(world, it)).collect(),
                             Preexisting::of(world, config, listed),
                         )
@@ -119,6 +128,7 @@ impl<'a> Linked<'a> {
             );
         let (mut imports, mut declared, mut mentions) =
             (Vec::new(), FxHashMap::default(), Vec::new());
+        imports.reserve_exact(found.iter().map(|it| it.imports.len()).sum());
         for found in found {
             declared.extend((found.declared.into_iter()).map(|(at, it)| (imports.len() + at, it)));
             imports.extend(found.imports);
@@ -145,6 +155,7 @@ impl<'a> Linked<'a> {
             resolutions: imports.iter().map(|_| OnceLock::new()).collect(),
             imports,
             summaries,
+            workloads,
             effects,
             given,
             validation,
@@ -231,7 +242,7 @@ fn exports_and_imports(
         .par_iter()
         .map(|summary| effects::of(summary, &catalog))
         .collect();
-    let mut exports = Exports::of(world, ranked, catalog, summaries, &effects);
+    let mut exports = Exports::of(world, ranked, catalog, summaries, &effects, values);
     contracts.export(world, &mut exports);
     let of_component = |&at: &usize| {
         let (component, values) = (&world.components[at], values[at].as_ref());

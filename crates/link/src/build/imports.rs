@@ -1,6 +1,6 @@
 //! Reads the imports of a component.
 
-use catalog::internal::{Link, Target, pod_references};
+use catalog::internal::{Link, Target, pod_needs, pod_references};
 use catalog::{SOURCE_GROUP, Usage, named, pods};
 use ecow::EcoString;
 use kubeapi::Scope;
@@ -11,6 +11,7 @@ use yaml::{Node, Span};
 
 use crate::build::links::{self, Links, Mention};
 use crate::build::surroundings::{Question, Record, Surroundings};
+use crate::build::workloads::Workloads;
 use crate::types::{
     Cause, ClusterResourceRef, Declared, Import, Phase, ResourceRef, by_identity, core_object,
     field_span, health_item, is_custom, is_late, object_span, resource,
@@ -40,11 +41,13 @@ pub(crate) fn of(
     surroundings: &Surroundings<'_>,
     summary: &Summary,
 ) -> Found {
-    let of_objects = summary.part_if(
+    let workloads = Workloads::of(summary, surroundings.catalog());
+    let of_objects = summary.large_part_if(
         |known: &OfObjects| surroundings.agree_with(&known.record),
         |_| {
-            let mut imports = Imports::new(at, surroundings);
+            let mut imports = Imports::new(at, surroundings, &workloads);
             imports.objects(summary);
+            imports.found.imports.shrink_to_fit();
             OfObjects {
                 found: imports.found,
                 record: surroundings.take_record(),
@@ -53,7 +56,7 @@ pub(crate) fn of(
     );
     let mut own = SpecImports {
         component,
-        imports: Imports::new(at, surroundings),
+        imports: Imports::new(at, surroundings, &workloads),
     };
     own.depends_on();
     own.resource_set();
@@ -86,6 +89,7 @@ type Prerequisite = (Cause, ResourceRef, Span);
 struct Imports<'a> {
     at: usize,
     links: Links<'a>,
+    workloads: &'a Workloads,
     found: Found,
     /// Indices into the imports, so that objects with the same requirement share one.
     seen: FxHashMap<(Cause, Phase, ResourceRef), usize>,
@@ -292,8 +296,9 @@ impl SpecImports<'_> {
 }
 
 impl<'a> Imports<'a> {
-    fn new(at: usize, surroundings: &'a Surroundings<'a>) -> Self {
+    fn new(at: usize, surroundings: &'a Surroundings<'a>, workloads: &'a Workloads) -> Self {
         Imports {
+            workloads,
             at,
             links: Links { surroundings },
             found: Found::default(),
@@ -393,15 +398,16 @@ impl<'a> Imports<'a> {
                     self.require(position, cause, Phase::Ready, item, span);
                 }
             }
-            for (cause, item, span) in self.pod_needs(object) {
+            for (cause, item, span) in self.pod_needs(position, object) {
                 self.require(position, cause, Phase::Ready, item, span);
             }
         }
     }
 
-    fn pod_needs(&self, object: &Object) -> Vec<Prerequisite> {
+    fn pod_needs(&self, position: usize, object: &Object) -> Vec<Prerequisite> {
         let mut needs = Vec::new();
-        for need in pods::needs(resource(object)) {
+        let pods = self.workloads.of_object(position);
+        for need in pods.flat_map(|it| pod_needs(resource(object), &it.pod)) {
             let cause = match need.is_class() {
                 // The class of a statically provisioned volume does not have to exist.
                 true if need.kind == "StorageClass"
@@ -427,7 +433,7 @@ impl<'a> Imports<'a> {
             self.acting(position, cause, item, span);
         }
         if self.confirm(Question::IsDependedOn(position)) {
-            for (cause, item, span) in self.pod_needs(object) {
+            for (cause, item, span) in self.pod_needs(position, object) {
                 self.acting(position, cause, item, span);
             }
         }
@@ -445,7 +451,8 @@ impl<'a> Imports<'a> {
         {
             return;
         }
-        for found in pod_references(resource(object)) {
+        let pods = self.workloads.of_object(position);
+        for found in pods.flat_map(|it| pod_references(resource(object), &it.pod)) {
             // Charts often declare volumes for disabled features.
             if found.usage == Usage::UnmountedVolume && object.template.is_some() {
                 continue;
@@ -477,9 +484,14 @@ impl<'a> Imports<'a> {
         if is_custom(&identity.group)
             && let Some(spec) = object.node.get("spec")
         {
+            let sources = self
+                .workloads
+                .of_object(position)
+                .flat_map(|it| it.pod.sources());
             let known: FxHashSet<_> = declared
                 .iter()
                 .map(|it| (it.target.span, &it.target.name))
+                .chain(sources.map(|it| (it.span, &it.name)))
                 .collect();
             for target in self.links.suggested(object, spec, &identity.namespace) {
                 if !known.contains(&(target.span, &target.name)) {

@@ -1,7 +1,7 @@
 //! Looks up applied objects by kind, name and selector. Results do not depend on the order of files.
 
 use admission::{Match, match_labels};
-use catalog::runtime::{RUNTIME_POD_LABELS, SCALERS, Scaler, may_generate};
+use catalog::runtime::{RUNTIME_POD_LABELS, SCALERS, Scaler};
 use ecow::{EcoString, eco_format};
 use model::ObjectId;
 use yaml::Node;
@@ -70,12 +70,7 @@ impl<'a> Linked<'a> {
 
     /// Returns the built-in objects that run pods.
     pub fn workloads(&self) -> impl Iterator<Item = Deployed<'a>> {
-        let namespaces = self
-            .inventory
-            .clusters
-            .values()
-            .flat_map(|cluster| cluster.values());
-        namespaces.flat_map(|index| self.all_deployed(&index.workloads.all))
+        self.pod_owners().filter(|it| it.pod_spec().is_some())
     }
 
     /// Returns the namespaces of a cluster that contain objects.
@@ -129,8 +124,8 @@ impl<'a> Linked<'a> {
             .into_iter()
             .flat_map(|ids| self.all_deployed(ids))
             .filter(move |workload| {
-                admission::pod_template(&workload.object.node)
-                    .is_some_and(|pod| match_labels(&selector, pod) != Match::No)
+                self.pods(workload.id)
+                    .any(|pod| match_labels(&selector, &pod.template) != Match::No)
             })
     }
 
@@ -294,9 +289,11 @@ impl<'a> Linked<'a> {
             .kinds
             .values()
             .flat_map(|kinds| kinds.values());
-        let generator = ids
-            .flat_map(|ids| self.all_deployed(ids))
-            .find(|found| may_generate(resource(found.object), kind))?;
+        let generator = ids.flat_map(|ids| self.all_deployed(ids)).find(|found| {
+            self.exports
+                .catalog
+                .may_generate(resource(found.object), kind)
+        })?;
         Some(eco_format!(
             "{} may generate a {kind}",
             ResourceRef::of(generator.identity())

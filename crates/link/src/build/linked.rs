@@ -20,6 +20,7 @@ use crate::build::exports::Exports;
 use crate::build::preexisting::Preexisting;
 use crate::build::providers::Resolution;
 use crate::build::search_index::SearchIndex;
+use crate::build::workloads::Workloads;
 use crate::types::contract::BoundContract;
 use crate::types::{
     Assumption, BrokenReference, ClusterResourceRef, Deadlock, Declared, Event, Hint, Import,
@@ -53,6 +54,7 @@ pub struct Linked<'a> {
     pub controllers: Controllers,
     /// The summary of each component's build.
     pub(crate) summaries: Vec<Arc<Summary>>,
+    pub(crate) workloads: Vec<Arc<Workloads>>,
     pub(crate) effects: Vec<BuildEffects>,
     /// The providers of each import, regardless of assumptions.
     pub(crate) resolutions: Vec<OnceLock<Resolution>>,

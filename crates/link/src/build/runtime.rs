@@ -111,6 +111,17 @@ impl Linked<'_> {
             let certain = (self.runtime.unhealthy.iter()).filter(|it| it.stall.is_certain());
             blocked.extend(certain.map(|it| (Event::Component(it.waiter, Phase::Ready), it.span)));
         }
+        if is_error("FL-R033", "pod-cannot-start") && !self.is_root_guessed() {
+            let waiters = readiness::Waiters::new(self);
+            for workload in self.pod_owners() {
+                if let Some(refusal) = self.refusals(workload.id).find(|it| it.is_certain())
+                    && catalog::pods::template(crate::types::resource(workload.object)).is_some()
+                {
+                    let ready = |at| (Event::Component(at, Phase::Ready), refusal.value.span);
+                    blocked.extend(waiters.of(workload).into_iter().map(ready));
+                }
+            }
+        }
         if is_error("FL-R015", "values-reference") {
             let keys = self.runtime.missing_keys.iter();
             blocked.extend(keys.map(|it| (Event::Component(it.release, Phase::Start), it.span)));

@@ -3,6 +3,7 @@
 pub(crate) mod addresses;
 mod blocked;
 pub(crate) mod commit;
+pub(crate) mod container;
 pub(crate) mod contracts;
 pub(crate) mod hints;
 pub(crate) mod latency;

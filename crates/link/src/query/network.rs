@@ -62,6 +62,7 @@ impl<'a> Linked<'a> {
         });
         let manifests = objects.iter().map(|object| Manifest {
             node: &object.object.node,
+            pod: self.pods(object.id).next(),
             unit: object.owner(),
             is_authored: false,
             selector: None,

@@ -4,7 +4,7 @@ use model::{Component, ComponentId, Object, ObjectId};
 use yaml::Span;
 
 /// Returns the view of an object that the catalog reads.
-pub(crate) fn resource(object: &Object) -> catalog::Resource<'_> {
+pub fn resource(object: &Object) -> catalog::Resource<'_> {
     let identity = &object.identity;
     catalog::Resource {
         group: &identity.group,

@@ -175,7 +175,12 @@ pub(crate) struct Inventory {
 }
 
 impl Inventory {
-    pub fn new(world: &RenderedEntrypoint, ranked: &[usize], summaries: &[Arc<Summary>]) -> Self {
+    pub fn new<'a>(
+        world: &RenderedEntrypoint,
+        ranked: &[usize],
+        summaries: &[Arc<Summary>],
+        pod_template: &dyn Fn(ObjectId) -> Option<&'a Node>,
+    ) -> Self {
         let mut inventory = Inventory::default();
         let mut seen = FxHashSet::default();
         for (at, component) in ranked
@@ -191,14 +196,15 @@ impl Inventory {
                     ..
                 } = &object.identity;
                 if seen.insert((&component.cluster, group, kind, namespace, name)) {
-                    inventory.insert(object_id(at, position), &component.cluster, object);
+                    let id = object_id(at, position);
+                    inventory.insert(id, &component.cluster, object, pod_template(id));
                 }
             }
         }
         inventory
     }
 
-    fn insert(&mut self, id: ObjectId, cluster: &EcoString, object: &Object) {
+    fn insert(&mut self, id: ObjectId, cluster: &EcoString, object: &Object, pod: Option<&Node>) {
         let Identity {
             group,
             kind,
@@ -217,9 +223,11 @@ impl Inventory {
             .or_default()
             .entry(namespace.clone())
             .or_default();
-        if let Some(template) = admission::pod_template(&object.node) {
+        if let Some(template) = pod {
             index.workloads.insert(id, template);
-        } else if group.is_empty() && kind == "Service" {
+        }
+        // A custom workload is an operand too, because its controller adds labels to the pods.
+        if group.is_empty() && kind == "Service" {
             index.services.insert(id, &object.node);
         } else if group.contains('.')
             && catalog::runtime::may_create_workloads(group, kind)

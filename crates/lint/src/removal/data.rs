@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use ecow::{EcoString, eco_format};
-use kubeapi::internal::pods;
 use kubeapi::internal::quantity::Quantity;
+use link::internal::{Catalog, resource};
 use model::{Object, ObjectId, RenderedEntrypoint};
 use rustc_hash::FxHashMap;
 use transition::Compared;
@@ -67,14 +67,20 @@ impl<'a> Storage<'a> {
         let mut unrendered = components.clone().filter(|it| !it.is_rendered());
         let objects = components.flat_map(|it| it.objects());
         let mut workloads = (objects.filter(|it| it.identity.namespace == namespace))
-            .filter(|it| pod_spec(it).is_some())
+            .filter(|it| !Catalog::built_in().pods(resource(it)).is_empty())
             .peekable();
-        let is_in_git =
-            |name| (self.by_name).contains_key(&["PersistentVolumeClaim", namespace, name]);
+        let is_in_git = |name: &EcoString| {
+            self.by_name
+                .contains_key(&["PersistentVolumeClaim", namespace, name])
+        };
         !unrendered.any(|it| it.default_namespace().is_some_and(|own| own == namespace))
             && workloads.peek().is_some()
-            && workloads
-                .all(|it| !has_templates(it) && mounted_claims(it).into_iter().all(is_in_git))
+            && workloads.all(|it| {
+                !has_templates(it)
+                    && mounted_claims(Catalog::built_in(), it)
+                        .iter()
+                        .all(is_in_git)
+            })
     }
 }
 
@@ -125,32 +131,26 @@ fn has_templates(object: &Object) -> bool {
     !templates(object).is_empty()
 }
 
-fn pod_spec(object: &Object) -> Option<&Node> {
-    pods::spec(&object.identity.group, &object.identity.kind, &object.node)
-}
-
 /// Returns the claims and claim templates that the containers of a workload mount.
-pub(crate) fn mounted_claims(object: &Object) -> BTreeSet<&str> {
-    fn items<'a>(node: &'a Node, keys: [&'static str; 2]) -> impl Iterator<Item = &'a Node> {
-        (keys.into_iter().filter_map(|key| node.get(key))).flat_map(Node::items)
+pub(crate) fn mounted_claims(catalog: &Catalog, object: &Object) -> BTreeSet<EcoString> {
+    let mut claims = BTreeSet::new();
+    for pod in catalog.pods(resource(object)) {
+        let volumes = pod.volumes.iter().filter(|it| pod.uses_volume(&it.name));
+        claims.extend(
+            volumes
+                .filter_map(|it| it.claim()?.as_str())
+                .map(EcoString::from),
+        );
+        let names = templates(object)
+            .iter()
+            .filter_map(|it| it.str_at(&["metadata", "name"]));
+        claims.extend(
+            names
+                .filter(|name| pod.uses_volume(name))
+                .map(EcoString::from),
+        );
     }
-    let Some(pod) = pod_spec(object) else {
-        return BTreeSet::new();
-    };
-    let mounted: BTreeSet<_> = items(pod, ["containers", "initContainers"])
-        .flat_map(|container| items(container, ["volumeMounts", "volumeDevices"]))
-        .filter_map(|mount| mount.str_at(&["name"]))
-        .collect();
-    let volumes = pod.get("volumes").into_iter().flat_map(Node::items);
-    let claims = volumes
-        .filter(|volume| {
-            volume
-                .str_at(&["name"])
-                .is_some_and(|it| mounted.contains(it))
-        })
-        .filter_map(|volume| volume.str_at(&["persistentVolumeClaim", "claimName"]));
-    let templates = (templates(object).iter()).filter_map(|it| it.str_at(&["metadata", "name"]));
-    (claims.chain(templates.filter(|name| mounted.contains(name)))).collect()
+    claims
 }
 
 fn requested(object: &Object) -> Option<&str> {

@@ -9,7 +9,7 @@ use super::{Inference, Origin, contains_any, describe};
 use crate::evaluate::Evaluator;
 use crate::generate::{Direction, policy_name};
 use crate::network::{Connection, Peer};
-use crate::selector::{containers, is_known, items, labels};
+use crate::selector::{is_known, items};
 use crate::service::Port;
 use crate::unknown::{Cause, Doubt};
 
@@ -75,7 +75,7 @@ impl Inference<'_> {
         for (client, services, span) in std::mem::take(&mut self.required) {
             let servers: Vec<_> = services.iter().flat_map(|it| self.servers(*it)).collect();
             // A custom resource requires its operator, which its pods do not call.
-            let is_explained = self.template(client).is_none()
+            let is_explained = self.pod(client).is_none()
                 || self.declared.contains_key(&(client, Direction::Egress))
                 || (services.iter()).any(|it| self.addressed.contains(&(client, *it)))
                 || servers.iter().any(|it| connected.contains(&(client, *it)));
@@ -188,16 +188,16 @@ impl Inference<'_> {
             for port in self.operands.get(&at).into_iter().flat_map(|it| &it.ports) {
                 listen(listeners, Port::tcp(*port), "", workloads[at].span);
             }
-            let pod = self
-                .template(at)
-                .filter(|_| !self.manifest_of(at).is_authored);
-            for container in pod.into_iter().flat_map(containers) {
+            let pod = self.pod(at).filter(|_| !self.manifest_of(at).is_authored);
+            for container in pod.into_iter().flat_map(|it| it.main_first()) {
                 // The kubelet is exempt from policies.
-                let probed: Vec<_> = (["startupProbe", "readinessProbe", "livenessProbe"].iter())
-                    .flat_map(|probe| container.get(probe).into_iter().flat_map(Node::entries))
+                let probed: Vec<_> = container
+                    .handlers()
+                    .filter(|(name, _)| name.ends_with("Probe"))
+                    .flat_map(|(_, probe)| probe.entries())
                     .filter_map(|action| workloads[at].resolve(&Port::read(&action.value, "port")?))
                     .collect();
-                for entry in items(container, &["ports"]) {
+                for entry in container.ports() {
                     let name = entry.str_at(&["name"]).unwrap_or_default();
                     if let Some(port) = Port::read(entry, "containerPort")
                         && (listeners.contains_key(&port) || !probed.contains(&port))
@@ -264,11 +264,15 @@ impl Inference<'_> {
     /// Doubts both directions of the workloads whose pods differ from their template.
     fn check_pods(&mut self) {
         for at in 0..self.objects.len() {
-            let (object, pod) = (self.manifest_of(at).resource(), self.template(at));
+            let (object, pod) = (self.manifest_of(at).resource(), self.pod(at));
             let namespace = self
                 .find("Namespace", "", object.namespace)
                 .map(|at| self.manifests[at].node);
-            let sidecar = pod.into_iter().chain(namespace).find_map(injector);
+            let sidecar = pod
+                .map(|it| &it.template)
+                .into_iter()
+                .chain(namespace)
+                .find_map(injector);
             for direction in Direction::BOTH {
                 if let Some(key) = sidecar {
                     self.doubt(at, direction, Cause::Sidecar, "may get a sidecar", key.span);
@@ -277,11 +281,11 @@ impl Inference<'_> {
                     self.doubt(at, direction, Cause::Unresolved, text, object.node.span);
                 }
             }
-            let mut ports =
-                (pod.into_iter().flat_map(containers)).flat_map(|it| items(it, &["ports"]));
+            let mut ports = pod.into_iter().flat_map(|it| it.ports());
             self.network.has_node_dns |= self.network.workloads()[at].host_network
                 && (ports.any(|port| port.get("containerPort").and_then(Node::as_i64) == Some(53))
-                    || labels(pod.and_then(|pod| pod.path(&["metadata", "labels"])))
+                    || self.network.workloads()[at]
+                        .labels
                         .values()
                         .any(|it| it.ends_with("local-dns")));
         }

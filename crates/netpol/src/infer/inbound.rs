@@ -9,7 +9,7 @@ use yaml::{Node, Span};
 use super::{Inference, anyone, contains_any, describe, is_custom};
 use crate::generate::Direction;
 use crate::network::{Peer, Reason};
-use crate::selector::{containers, items};
+use crate::selector::items;
 use crate::service::{Port, port_number};
 use crate::unknown::Cause;
 
@@ -59,8 +59,7 @@ impl Inference<'_> {
             }
         }
         for at in 0..self.objects.len() {
-            let ports = (self.template(at).into_iter().flat_map(containers))
-                .flat_map(|it| items(it, &["ports"]));
+            let ports = self.pod(at).into_iter().flat_map(|it| it.ports());
             for port in ports.filter(|port| port.get("hostPort").and_then(port_number).is_some()) {
                 let ports = Vec::from_iter(Port::read(port, "containerPort"));
                 self.connect(

@@ -14,6 +14,7 @@ use std::rc::Rc;
 use catalog::internal::{Catalog, Operand};
 use catalog::{Namespaces, Resource};
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::workload::Pod;
 use yaml::{Node, Span};
 
 use crate::declared::InvalidDeclaration;
@@ -33,6 +34,8 @@ const MAX_CONNECTIONS: usize = 500_000;
 pub struct Manifest<'a> {
     /// The object.
     pub node: &'a Node,
+    /// The model of its pods, if it has a template.
+    pub pod: Option<&'a Pod>,
     /// The component or instance that installs it.
     pub unit: usize,
     /// Whether it is a template of a package, whose author writes every address as an output.
@@ -139,7 +142,7 @@ impl<'a> Inference<'a> {
                     services.insert(at, Service::from_object(object.node));
                 }
             }
-            let mut workload = Workload::from_object(object.node);
+            let mut workload = manifest.pod.map(|pod| Workload::new(object.node, pod));
             if let Some(job) = workload.as_mut().filter(|_| origin == Origin::Packages) {
                 // A build appends a hash to the name of a Job.
                 job.selector.remove("job-name");
@@ -166,7 +169,7 @@ impl<'a> Inference<'a> {
             catalog,
             origin,
             network: Network::new(workloads),
-            roles: Roles::new(&resources, &objects),
+            roles: Roles::new(manifests, &resources, &objects),
             resources,
             objects,
             operands,
@@ -264,9 +267,9 @@ impl<'a> Inference<'a> {
         self.manifests[self.objects[workload]]
     }
 
-    /// Returns the pod template of a built-in workload.
-    fn template(&self, workload: usize) -> Option<&'a Node> {
-        pod_template(self.manifest_of(workload).node)
+    /// Returns the pod of a workload that has a template.
+    fn pod(&self, workload: usize) -> Option<&'a Pod> {
+        self.manifest_of(workload).pod
     }
 
     /// Returns the workloads behind a Service, or the one that a manifest is.
@@ -388,10 +391,6 @@ fn custom_workload(manifest: &Manifest<'_>, operand: Option<&Operand>) -> Option
         .and_then(Node::as_bool)
         == Some(true);
     Some(workload)
-}
-
-fn pod_template(object: &Node) -> Option<&Node> {
-    object.path(kubeapi::internal::pods::template_path_of(object)?)
 }
 
 fn is_custom(object: Resource<'_>) -> bool {

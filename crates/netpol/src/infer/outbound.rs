@@ -5,7 +5,9 @@ use std::rc::Rc;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use catalog::Keys;
+use catalog::internal::{Stored, stored_values};
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::workload::{Container, Pod, Source};
 use yaml::{Node, Span};
 
 use super::roles::{account, lists};
@@ -14,7 +16,7 @@ use crate::address::service_addresses;
 use crate::generate::Direction;
 use crate::host::{Host, Hosts, hosts};
 use crate::network::{Peer, Reason};
-use crate::selector::{containers, is_known, items};
+use crate::selector::{is_known, items};
 use crate::service::Port;
 use crate::unknown::Cause;
 
@@ -53,16 +55,6 @@ pub(super) fn stored_hosts(key: &str, value: &Node, is_encoded: bool) -> Hosts {
     found
 }
 
-/// Iterates over the keys and values of a ConfigMap or Secret, and tells whether each is encoded.
-pub(super) fn stored_values(object: &Node) -> impl Iterator<Item = (&str, &Node, bool)> {
-    let is_secret = object.str_at(&["kind"]) == Some("Secret");
-    ["data", "stringData"].into_iter().flat_map(move |field| {
-        let entries = object.get(field).into_iter().flat_map(Node::entries);
-        entries
-            .filter_map(move |it| Some((it.key.as_str()?, &it.value, is_secret && field == "data")))
-    })
-}
-
 impl<'a> Inference<'a> {
     pub(super) fn add_outbound(&mut self) {
         for at in 0..self.objects.len() {
@@ -70,7 +62,7 @@ impl<'a> Inference<'a> {
                 inference: self,
                 at,
             };
-            match client.inference.template(at) {
+            match client.inference.pod(at) {
                 Some(pod) => client.scan_pod(pod),
                 None => client.scan_operand(),
             }
@@ -176,29 +168,21 @@ impl<'a> Client<'_, 'a> {
         }
     }
 
-    fn scan_pod(&mut self, pod: &'a Node) {
-        for container in containers(pod) {
+    fn scan_pod(&mut self, pod: &'a Pod) {
+        for container in pod.main_first() {
             self.scan_container(container);
         }
         let manifest = self.inference.manifest_of(self.at);
         let mut storage = items(manifest.node, &["spec", "volumeClaimTemplates"]).first();
-        for volume in items(pod, &["spec", "volumes"]) {
-            for source in items(volume, &["projected", "sources"])
-                .iter()
-                .chain([volume])
-            {
-                self.scan_source("", source, ["configMap", "secret"]);
+        for volume in &pod.volumes {
+            for source in &volume.sources {
+                self.scan_source("", source);
             }
-            let is_transient = [
-                "configMap",
-                "secret",
-                "projected",
-                "emptyDir",
-                "downwardAPI",
-                "ephemeral",
-            ]
-            .iter()
-            .any(|field| volume.get(field).is_some());
+            let is_transient = volume.projection().is_some()
+                || ["emptyDir", "ephemeral"]
+                    .iter()
+                    .any(|field| volume.node.get(field).is_some());
+            let volume = &volume.node;
             if let Some(driver) = volume.get("csi") {
                 self.doubt(Cause::Secret, "mounts a CSI volume", driver.span);
             } else if !is_transient && volume.entries().len() > 1 {
@@ -207,7 +191,8 @@ impl<'a> Client<'_, 'a> {
         }
         self.add_api_access(pod);
         if let Some(policy) = pod
-            .path(&["spec", "dnsPolicy"])
+            .spec
+            .get("dnsPolicy")
             .filter(|it| matches!(it.as_str(), Some("Default" | "None")))
         {
             self.add_resolvers(policy.span);
@@ -235,50 +220,44 @@ impl<'a> Client<'_, 'a> {
         }
     }
 
-    fn scan_container(&mut self, container: &'a Node) {
+    fn scan_container(&mut self, container: &'a Container) {
         // The hosts of a certificate generator are the names in the certificate.
         if container
+            .node
             .str_at(&["image"])
             .is_some_and(|image| image.contains("certgen"))
         {
             return;
         }
-        for variable in items(container, &["env"]) {
-            let name = variable.str_at(&["name"]).unwrap_or_default();
+        for variable in &container.variables {
+            let name = variable.name.as_str();
             if let Some(value) = variable
+                .node
                 .get("value")
                 .filter(|_| !name.eq_ignore_ascii_case("no_proxy"))
             {
                 self.scan(name, value);
             }
-            if let Some(source) = variable.get("valueFrom") {
-                self.scan_source(name, source, ["configMapKeyRef", "secretKeyRef"]);
-                if source
+            if let Some(source) = &variable.source {
+                self.scan_source(name, source);
+            } else if let Some(source) = variable.node.get("valueFrom")
+                && source
                     .str_at(&["fieldRef", "fieldPath"])
                     .is_some_and(|path| path.starts_with("status.hostIP"))
-                {
-                    self.doubt(
-                        Cause::ExternalHost,
-                        "reads the address of its node",
-                        source.span,
-                    );
-                }
+            {
+                self.doubt(
+                    Cause::ExternalHost,
+                    "reads the address of its node",
+                    source.span,
+                );
             }
         }
-        for source in items(container, &["envFrom"]) {
-            self.scan_source("", source, ["configMapRef", "secretRef"]);
+        for (_, source) in &container.inherited {
+            self.scan_source("", source);
         }
-        let lists: [&[&str]; 7] = [
-            &["command"],
-            &["args"],
-            &["lifecycle", "postStart", "exec", "command"],
-            &["lifecycle", "preStop", "exec", "command"],
-            &["startupProbe", "exec", "command"],
-            &["readinessProbe", "exec", "command"],
-            &["livenessProbe", "exec", "command"],
-        ];
         let mut flag = "";
-        for argument in lists.into_iter().flat_map(|path| items(container, path)) {
+        let handlers = container.handler_commands().flat_map(|(_, words)| words);
+        for argument in container.arguments().chain(handlers) {
             self.scan(flag, argument);
             flag = argument
                 .as_str()
@@ -288,54 +267,48 @@ impl<'a> Client<'_, 'a> {
     }
 
     /// Scans the ConfigMap or Secret that a volume or a variable refers to.
-    fn scan_source(&mut self, variable: &'a str, source: &'a Node, fields: [&str; 2]) {
-        for (kind, field) in ["ConfigMap", "Secret"].into_iter().zip(fields) {
-            let Some(reference) = source.get(field) else {
-                continue;
-            };
-            let name = reference
-                .str_at(&["name"])
-                .or(reference.str_at(&["secretName"]));
-            let selected = items(reference, &["items"]).iter().chain([reference]);
-            let keys: Vec<_> = selected.filter_map(|item| item.str_at(&["key"])).collect();
-            let name = name.unwrap_or_default();
-            let found = self.inference.find(kind, self.namespace(), name);
-            let producer = found.map(|at| self.inference.resources[at]);
-            let is_login = |key: &str| {
-                kind == "Secret"
-                    && [key, variable]
-                        .iter()
-                        .any(|it| ends_with_any(it, &LOGIN_KEYS))
-            };
-            let is_readable = match (found, producer) {
-                (Some(at), Some(object)) if object.group.is_empty() => {
-                    self.scan_stored(at, variable, &keys, is_login)
-                }
-                // The credentials of a database lead to that database.
-                (Some(at), _) if !self.inference.servers(at).is_empty() => {
-                    let reason = Reason::new(eco_format!("its {kind} `{name}`"), reference.span);
-                    self.inference.add_address(self.at, at, &reason);
-                    true
-                }
-                _ if !keys.is_empty() => keys.iter().all(|key| is_login(key)),
-                (_, Some(object)) => {
-                    let keys = self.inference.catalog.keys_of_created(object, name);
-                    matches!(keys, Keys::Known(keys) if keys.iter().all(|key| is_login(key)))
-                }
-                _ => false,
-            };
-            if !is_readable {
-                let cause = if kind == "Secret" {
-                    Cause::Secret
-                } else {
-                    Cause::UnknownValue
-                };
-                self.doubt(
-                    cause,
-                    eco_format!("may get addresses from {kind} `{name}`"),
-                    reference.span,
-                );
+    fn scan_source(&mut self, variable: &'a str, source: &'a Source) {
+        let (kind, name, reference) = (source.kind, source.name.as_str(), &source.node);
+        let keys: Vec<_> = source
+            .selectors()
+            .filter_map(|item| item.str_at(&["key"]))
+            .collect();
+        let found = self.inference.find(kind, self.namespace(), name);
+        let producer = found.map(|at| self.inference.resources[at]);
+        let is_login = |key: &str| {
+            kind == "Secret"
+                && [key, variable]
+                    .iter()
+                    .any(|it| ends_with_any(it, &LOGIN_KEYS))
+        };
+        let is_readable = match (found, producer) {
+            (Some(at), Some(object)) if object.group.is_empty() => {
+                self.scan_stored(at, variable, &keys, is_login)
             }
+            // The credentials of a database lead to that database.
+            (Some(at), _) if !self.inference.servers(at).is_empty() => {
+                let reason = Reason::new(eco_format!("its {kind} `{name}`"), reference.span);
+                self.inference.add_address(self.at, at, &reason);
+                true
+            }
+            _ if !keys.is_empty() => keys.iter().all(|key| is_login(key)),
+            (_, Some(object)) => {
+                let keys = self.inference.catalog.keys_of_created(object, name);
+                matches!(keys, Keys::Known(keys) if keys.iter().all(|key| is_login(key)))
+            }
+            _ => false,
+        };
+        if !is_readable {
+            let cause = if kind == "Secret" {
+                Cause::Secret
+            } else {
+                Cause::UnknownValue
+            };
+            self.doubt(
+                cause,
+                eco_format!("may get addresses from {kind} `{name}`"),
+                reference.span,
+            );
         }
     }
 
@@ -352,8 +325,16 @@ impl<'a> Client<'_, 'a> {
         let is_secret = object.kind == "Secret";
         // Something fills an empty one at run time.
         let mut is_readable =
-            stored_values(object.node).next().is_some() && object.node.get("binaryData").is_none();
-        for (position, (key, value, is_encoded)) in stored_values(object.node).enumerate() {
+            stored_values(object).next().is_some() && object.node.get("binaryData").is_none();
+        for (
+            position,
+            Stored {
+                key,
+                value,
+                is_encoded,
+            },
+        ) in stored_values(object).enumerate()
+        {
             if is_login(key) || !(keys.is_empty() || keys.contains(&key)) {
                 continue;
             }
@@ -433,7 +414,7 @@ impl<'a> Client<'_, 'a> {
         inference.call(&from, target, port, &reason);
     }
 
-    fn add_api_access(&mut self, pod: &Node) {
+    fn add_api_access(&mut self, pod: &Pod) {
         let name = account(pod);
         let span = name.map_or(self.inference.manifest_of(self.at).node.span, |name| {
             name.span

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use catalog::internal::stored_values;
 use catalog::{Resource, Usage};
 use ecow::eco_format;
 use yaml::{Node, Span, Step};
 
-use super::outbound::{Destination, stored_hosts, stored_values};
+use super::outbound::{Destination, stored_hosts};
 use super::scraping::is_monitor;
 use super::{Inference, contains_any, describe, ends_with_any, is_custom};
 use crate::generate::Direction;
@@ -113,7 +114,9 @@ impl Inference<'_> {
     fn addresses_in(&self, at: usize) -> Vec<(usize, Span)> {
         let object = self.resources[at];
         let values: Vec<_> = match (object.group, object.kind) {
-            ("", "ConfigMap" | "Secret") => stored_values(object.node).collect(),
+            ("", "ConfigMap" | "Secret") => stored_values(object)
+                .map(|it| (it.key, it.value, it.is_encoded))
+                .collect(),
             ("", "Service") => Vec::from_iter(
                 object
                     .node

@@ -3,18 +3,19 @@
 use std::collections::BTreeMap;
 
 use catalog::Resource;
+use kubeapi::internal::workload::Pod;
 use yaml::Node;
 
-use super::pod_template;
+use super::Manifest;
 use crate::selector::items;
 
 /// For each workload that is bound to a role, the rules of its rendered roles.
 pub(super) struct Roles<'a>(BTreeMap<usize, Vec<&'a [Node]>>);
 
 /// Returns the field that names the ServiceAccount of a pod.
-pub(super) fn account(pod: &Node) -> Option<&Node> {
+pub(super) fn account(pod: &Pod) -> Option<&Node> {
     (["serviceAccountName", "serviceAccount"].into_iter())
-        .filter_map(|field| pod.path(&["spec", field]))
+        .filter_map(|field| pod.spec.get(field))
         .find(|name| name.as_str().is_some_and(|name| !name.is_empty()))
 }
 
@@ -34,7 +35,11 @@ fn principal<'a>(subject: &'a Node, own: &'a str) -> Option<(&'a str, &'a str)> 
 }
 
 impl<'a> Roles<'a> {
-    pub(super) fn new(resources: &[Resource<'a>], workloads: &[usize]) -> Self {
+    pub(super) fn new(
+        manifests: &[Manifest<'a>],
+        resources: &[Resource<'a>],
+        workloads: &[usize],
+    ) -> Self {
         let (bindings, roles): (Vec<_>, Vec<_>) = (resources.iter().copied())
             .filter(|object| object.group == "rbac.authorization.k8s.io")
             .partition(|object| object.kind.ends_with("Binding"));
@@ -61,10 +66,8 @@ impl<'a> Roles<'a> {
             }
         }
         let rules = workloads.iter().enumerate().filter_map(|(workload, at)| {
-            let Resource {
-                node, namespace, ..
-            } = resources[*at];
-            let name = account(pod_template(node)?).and_then(Node::as_str);
+            let namespace = resources[*at].namespace;
+            let name = account(manifests[*at].pod?).and_then(Node::as_str);
             let found = [name.unwrap_or("default"), ""].map(|name| bound.get(&(namespace, name)));
             let rules = found.into_iter().flatten().flatten().copied();
             (found.iter().any(Option::is_some)).then(|| (workload, rules.collect()))

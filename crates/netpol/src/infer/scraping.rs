@@ -73,7 +73,7 @@ impl Inference<'_> {
             }
         }
         for at in 0..self.objects.len() {
-            if let Some((port, reason)) = self.template(at).and_then(annotated_port) {
+            if let Some((port, reason)) = self.pod(at).and_then(|it| annotated_port(&it.template)) {
                 self.scrape(&unidentified, at, port.map(Port::tcp), &reason);
             }
             let reason = Reason::new("its operator's monitor", self.manifest_of(at).node.span);

@@ -1,6 +1,7 @@
 //! The inference from manifests, and the directions that it leaves open.
 
 use catalog::internal::Catalog;
+use kubeapi::internal::workload::Pod;
 use netpol::internal::{Inference, Manifest, Origin, doubt, limit, summaries};
 use netpol::{Direction, Network};
 use yaml::Node;
@@ -46,7 +47,9 @@ fn role(name: &str, rule: &str) -> [String; 2] {
 
 fn infer(objects: &[String]) -> Network {
     let nodes: Vec<Node> = objects.iter().map(|text| parse(text)).collect();
-    let manifests = nodes.iter().map(|node| Manifest {
+    let pods = Vec::from_iter(nodes.iter().map(Pod::of_built_in));
+    let manifests = nodes.iter().zip(&pods).map(|(node, pod)| Manifest {
+        pod: pod.as_ref(),
         node,
         unit: 0,
         is_authored: false,

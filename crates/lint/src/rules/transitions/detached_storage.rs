@@ -37,8 +37,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         if old.identity.group == "batch" {
             continue;
         }
-        let kept = mounted_claims(new);
-        let mut lost = Vec::from_iter(mounted_claims(old));
+        let kept = mounted_claims(&transition.catalog, new);
+        let mut lost = Vec::from_iter(mounted_claims(&transition.catalog, old));
         lost.retain(|name| {
             !kept.contains(name) && !removed.contains(&(&old.identity.namespace, name))
         });
