@@ -11,6 +11,7 @@ use transition::{Compared, Transition};
 use validation::Diagnostic;
 use yaml::SourceMap;
 
+use crate::counterparts::Counterparts;
 use crate::dependents::Dependents;
 use crate::{FindingBuilder, Sink, phrases};
 
@@ -27,6 +28,7 @@ pub struct Change<'a> {
     pub(crate) losses: Option<Vec<(ObjectId, Risk)>>,
     /// The problems of updates that the creation of the same objects does not have.
     pub(crate) diagnostics: Vec<Diagnostic>,
+    pub(crate) counterparts: Counterparts<'a>,
     dependents: OnceLock<Dependents>,
 }
 
@@ -96,6 +98,7 @@ impl<'a> Change<'a> {
             transition,
             deleted: transition.deleted().collect(),
             diagnostics,
+            counterparts: Counterparts::new(base, head, transition),
             dependents: OnceLock::new(),
         }
     }
