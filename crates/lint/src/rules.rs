@@ -147,6 +147,11 @@ rules! {
         "FL-R030" unresolved_reference,
         "FL-R031" suspicious_name,
         "FL-R032" controller_api_skew,
+        "FL-R033" pod_cannot_start {
+            blocking: Blocking::IfAwaited,
+            invalid_value: Some(InvalidValue::Symptom)
+        },
+        "FL-R037" implausible_quantity { blocking: Blocking::IfAwaited },
     }
     substitution: ORDINARY {
         "FL-S001" undefined_variable {
