@@ -50,6 +50,7 @@ mod rules;
 mod runner;
 mod selection;
 mod sink;
+mod storage;
 mod subject;
 mod suggest;
 mod suppression;

@@ -151,6 +151,8 @@ rules! {
             blocking: Blocking::IfAwaited,
             invalid_value: Some(InvalidValue::Symptom)
         },
+        "FL-R034" broken_mount { blocking: Blocking::IfAwaited },
+        "FL-R036" unknown_port { blocking: Blocking::Never },
         "FL-R037" implausible_quantity { blocking: Blocking::IfAwaited },
     }
     substitution: ORDINARY {
