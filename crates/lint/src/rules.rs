@@ -73,6 +73,7 @@ rules! {
         "FL-D012" stalled_rollout { in_packages: IN_PACKAGES },
         "FL-D013" data_loss { is_opt_in: true },
         "FL-D014" detached_storage,
+        "FL-D016" empty_item,
     }
     graph: ORDINARY {
         "FL-G001" dangling_reference,
@@ -152,6 +153,7 @@ rules! {
             invalid_value: Some(InvalidValue::Symptom)
         },
         "FL-R034" broken_mount { blocking: Blocking::IfAwaited },
+        "FL-R035" unexpanded_reference { blocking: Blocking::IfAwaited },
         "FL-R036" unknown_port { blocking: Blocking::Never },
         "FL-R037" implausible_quantity { blocking: Blocking::IfAwaited },
     }
