@@ -156,6 +156,8 @@ rules! {
         "FL-R035" unexpanded_reference { blocking: Blocking::IfAwaited },
         "FL-R036" unknown_port { blocking: Blocking::Never },
         "FL-R037" implausible_quantity { blocking: Blocking::IfAwaited },
+        "FL-R038" unschedulable_pod { blocking: Blocking::IfAwaited },
+        "FL-R039" blocked_eviction { blocking: Blocking::Never },
     }
     substitution: ORDINARY {
         "FL-S001" undefined_variable {
