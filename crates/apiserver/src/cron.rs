@@ -57,6 +57,24 @@ pub(crate) fn schedule(text: &str) -> Checked {
     Ok(())
 }
 
+/// Checks the schedule of an operator, which may start with a time zone. With seconds in front, the
+/// day of the week is optional.
+pub fn check_schedule(text: &str, has_seconds: bool) -> Result<(), String> {
+    let mut fields = Vec::from_iter(text.split_whitespace().skip_while(|it| it.contains("TZ=")));
+    if has_seconds && !text.contains('@') {
+        ensure(
+            matches!(fields.len(), 5 | 6),
+            format_args!("expected 5 to 6 fields, found {}", fields.len()),
+        )?;
+        fields.resize(6, "*");
+        fields
+            .remove(0)
+            .split(',')
+            .try_for_each(|range| check_range(range, &FIELDS[0]))?;
+    }
+    schedule(&fields.join(" "))
+}
+
 fn check_range(text: &str, &Bounds(min, max, names): &Bounds) -> Checked {
     let value = |word: &str| {
         let named = (min..)

@@ -50,6 +50,12 @@ use yaml::Node;
 
 pub use update::{ForbiddenChange, check_update, compare_quantities};
 
+/// Items for fluxlint's own crates. They are not part of the public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::cron::check_schedule;
+}
+
 /// The oldest and the newest release whose rules are modelled.
 const MODELLED: [u16; 2] = [29, kubeapi::NEWEST.0];
 

@@ -54,6 +54,7 @@ mod storage;
 mod subject;
 mod suggest;
 mod suppression;
+mod syntax;
 mod template;
 mod unfetched;
 mod usage;

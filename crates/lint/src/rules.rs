@@ -158,6 +158,10 @@ rules! {
         "FL-R037" implausible_quantity { blocking: Blocking::IfAwaited },
         "FL-R038" unschedulable_pod { blocking: Blocking::IfAwaited },
         "FL-R039" blocked_eviction { blocking: Blocking::Never },
+        "FL-R040" malformed_string {
+            blocking: Blocking::IfAwaited,
+            invalid_value: Some(InvalidValue::Symptom)
+        },
     }
     substitution: ORDINARY {
         "FL-S001" undefined_variable {

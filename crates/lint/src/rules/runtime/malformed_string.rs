@@ -1,0 +1,259 @@
+//! FL-R040: a string does not parse as what its field or file name says.
+
+use std::borrow::Cow;
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use catalog::internal::Syntax;
+use ecow::eco_format;
+use link::internal::{self, resource};
+use link::{Deployed, Linked};
+use rustc_hash::{FxHashMap, FxHashSet};
+use yaml::{Node, Step};
+
+use crate::facts::{self, Basis, Facts, Violation};
+use crate::{Evidence, FindingSource, Rule, Severity, Sink};
+use crate::{phrases, syntax};
+
+pub(crate) const RULE: Rule = Rule {
+    id: "FL-R040",
+    name: "malformed-string",
+    severity: Severity::Warning,
+    evidence: Evidence::Heuristic,
+    question: FindingSource::Graph,
+    summary: "a string does not parse as what its field or file name says",
+    check,
+};
+
+/// The signs of a template, which some program expands before the string is parsed.
+const TEMPLATES: [&str; 6] = ["{{", "{%", "${", "$(", "<%", "$__"];
+
+/// The indices of the objects of a build that have a malformed string.
+struct Malformed(Vec<usize>);
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let mut objects = Vec::from_iter(
+        sink.change()
+            .into_iter()
+            .flat_map(|it| it.counterparts.edited.iter().map(|it| it.id)),
+    );
+    for ((id, _), summary) in linked.world.iter().zip(internal::summaries(linked)) {
+        let malformed = summary.part(|_| {
+            let applied = summary
+                .applied()
+                .filter_map(|(index, _)| linked.deployed(id.object(index)));
+            let found = applied.filter(|object| {
+                let mut facts = Facts::default();
+                derive(linked, *object, &mut facts);
+                !facts.all_hold()
+            });
+            Malformed(found.map(|it| it.id.index()).collect())
+        });
+        objects.extend(malformed.0.iter().map(|index| id.object(*index)));
+    }
+    let mut objects = Vec::from_iter(objects.into_iter().filter_map(|id| linked.deployed(id)));
+    objects.sort_by_key(|it| (it.cluster(), it.identity(), &it.component.key));
+    objects.dedup_by_key(|it| (it.cluster(), it.identity()));
+    // Flux parses the values of a release itself, and its build reports the error.
+    let sources = linked
+        .world
+        .components
+        .iter()
+        .flat_map(|it| it.value_sources());
+    let values = FxHashSet::from_iter(
+        sources
+            .map(|it| &it.reference)
+            .map(|it| [&it.kind, &it.namespace, &it.name]),
+    );
+    objects.retain(|it| {
+        !values.contains(&[
+            &it.identity().kind,
+            &it.identity().namespace,
+            &it.identity().name,
+        ])
+    });
+    facts::check(linked, sink, objects, &derive);
+}
+
+fn derive(linked: &Linked<'_>, object: Deployed<'_>, facts: &mut Facts) {
+    // Core kinds have only files, and the `data` of a chart's Secret may be digests.
+    let identity = object.identity();
+    if identity.group.is_empty() && !facts.is_compared
+        || identity.kind == "Secret" && object.object.template.is_some()
+    {
+        return;
+    }
+    let typed = internal::catalog(linked).typed_strings(resource(object.object));
+    let mut typed = FxHashMap::from_iter(
+        typed
+            .into_iter()
+            .map(|(syntax, _, node)| (std::ptr::from_ref(node), syntax)),
+    );
+    if !facts.is_compared {
+        // The hundreds of expressions in a monitoring chart would take much of the time of a check.
+        let is_slow = |syntax| syntax == Syntax::Regex && object.object.template.is_some();
+        typed.retain(|_, syntax| basis(*syntax) == Basis::Decided && !is_slow(*syntax));
+    }
+    // What a Flux object passes on is checked where it arrives.
+    let guesses =
+        facts.is_compared && !kubeapi::is_flux(&identity.group) && !transition::is_crd(identity);
+    if typed.is_empty() && !guesses {
+        return;
+    }
+    object.object.node.each_scalar(&mut |path, value| {
+        let declared = typed
+            .get(&std::ptr::from_ref(value))
+            .map(|it| (*it, basis(*it)));
+        if let Some((syntax, basis)) =
+            declared.or_else(|| Some((guess(value.as_str().filter(|_| guesses)?)?, Basis::Guessed)))
+        {
+            check_string(object, path, value, syntax, basis, facts);
+        }
+    });
+}
+
+/// Returns how certain it is that the reader of a string rejects what our parser rejects.
+fn basis(syntax: Syntax) -> Basis {
+    match syntax {
+        // Programs accept comments in JSON, VictoriaMetrics extends PromQL, and a host may have a short name.
+        Syntax::Json | Syntax::Yaml | Syntax::Toml | Syntax::PromQl | Syntax::OciUrl => {
+            Basis::Inferred
+        }
+        _ => Basis::Decided,
+    }
+}
+
+/// Guesses the type of a string from its start. The guess counts if the base parses.
+fn guess(text: &str) -> Option<Syntax> {
+    let text = text.trim_start();
+    let inner = text.strip_prefix(['{', '[']).map(str::trim_start);
+    if inner.is_some_and(|it| it.starts_with('"') || text.starts_with('[') && it.starts_with('{')) {
+        return Some(Syntax::Json);
+    }
+    let is_schedule = text.len() < 64
+        && text.contains('*')
+        && text.chars().all(|c| c.is_ascii_digit() || " */,-".contains(c))
+        && text.split_whitespace().count() == 5
+        // Many programs accept 7 for Sunday.
+        && !text.ends_with('7');
+    is_schedule.then_some(Syntax::Schedule)
+}
+
+fn check_string(
+    object: Deployed<'_>,
+    path: &[Step<'_>],
+    value: &Node,
+    syntax: Syntax,
+    basis: Basis,
+    facts: &mut Facts,
+) {
+    let is_secret = object.identity().kind == "Secret";
+    let Some(mut text) = value.as_str().map(Cow::from) else {
+        return;
+    };
+    if is_secret && path.first() == Some(&Step::Key("data")) {
+        let Some(bytes) = BASE64_STANDARD.decode(text.replace('\n', "")).ok() else {
+            return;
+        };
+        text = String::from_utf8_lossy(&bytes).into_owned().into();
+    }
+    let has_unknown_part = yaml::unknown::contains_part(&text);
+    if text.trim().is_empty()
+        || value.unknown && !has_unknown_part
+        || yaml::unknown::is_marker(text.trim())
+    {
+        return;
+    }
+    let error = syntax::parse(syntax, &text).err();
+    // An error on a line with a template or an unknown value may be gone once that is filled in.
+    let is_template = |text: &str| {
+        yaml::unknown::contains_part(text) || TEMPLATES.iter().any(|it| text.contains(it))
+    };
+    let line = error.as_ref().map_or("", |it| line_at(&text, it.offset));
+    let is_bare = line.split('"').step_by(2).any(is_template);
+    let has_quoting_template = line
+        .split("{{")
+        .skip(1)
+        .any(|it| it.split("}}").next().is_some_and(|it| it.contains('"')));
+    let has_block = || {
+        text.lines().any(|it| {
+            ["{{", "{%"]
+                .iter()
+                .any(|start| it.trim_start().starts_with(start))
+        })
+    };
+    if error.is_some() && (is_bare || has_quoting_template || has_block()) {
+        return;
+    }
+    let field = name_of(&object.object.node, path);
+    facts.require(&[&field], error.is_none(), || {
+        let error = error.unwrap_or_default();
+        let has_comments = syntax == Syntax::Json
+            && text
+                .lines()
+                .any(|it| it.trim_start().starts_with(['/', '#']));
+        let is_dialect = is_template(&text)
+            || has_comments
+            || error.offset.is_some() && [" //", "/*", " $"].iter().any(|it| line.contains(it))
+            || model::internal::has_placeholder(&text) && basis == Basis::Decided;
+        let message = eco_format!(
+            "`{field}` of {} is not {}",
+            phrases::object(object.identity()),
+            syntax::name(syntax)
+        );
+        let violation = Violation::new(
+            if is_dialect { Basis::Guessed } else { basis },
+            value,
+            message,
+        )
+        .help("correct it: the API server stores any text here, so only its reader fails");
+        if is_secret {
+            return violation.word("").offset(None);
+        }
+        // These messages quote fragments, which the redactor would not recognise as part of a secret.
+        let quotes = !matches!(
+            syntax,
+            Syntax::Json
+                | Syntax::Image
+                | Syntax::Url
+                | Syntax::OciUrl
+                | Syntax::HostPort
+                | Syntax::Cidr
+        );
+        let violation = violation.offset(error.offset);
+        if quotes {
+            violation.quoting(error.cause)
+        } else {
+            violation.note(error.cause)
+        }
+    });
+}
+
+/// Returns the line with a position, or the whole text if there is no position.
+fn line_at(text: &str, offset: Option<usize>) -> &str {
+    let Some(offset) = offset else { return text };
+    let start = text[..text.floor_char_boundary(offset)]
+        .rfind('\n')
+        .map_or(0, |at| at + 1);
+    text[start..].lines().next().unwrap_or_default()
+}
+
+/// Displays a path, with the names of list items where they have one, because indices shift.
+fn name_of(mut node: &Node, path: &[Step<'_>]) -> String {
+    let mut name = String::new();
+    for step in path {
+        match *step {
+            Step::Key(key) => {
+                node = node.get(key).unwrap_or(node);
+                name.extend([if name.is_empty() { "" } else { "." }, key]);
+            }
+            Step::Index(index) => {
+                node = node.items().get(index).unwrap_or(node);
+                let own = ["name", "alert", "record"]
+                    .into_iter()
+                    .find_map(|key| node.str_at(&[key]));
+                name.extend(["[", own.unwrap_or(&index.to_string()), "]"]);
+            }
+        }
+    }
+    name
+}
