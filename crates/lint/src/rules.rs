@@ -73,6 +73,7 @@ rules! {
         "FL-D012" stalled_rollout { in_packages: IN_PACKAGES },
         "FL-D013" data_loss { is_opt_in: true },
         "FL-D014" detached_storage,
+        "FL-D015" partial_change,
         "FL-D016" empty_item,
     }
     graph: ORDINARY {
