@@ -8,7 +8,9 @@ type Fault = fn(&mut Site) -> Option<()>;
 
 /// Each fault's name and weight.
 const FAULTS: &[(&str, usize, Fault)] = &[
-    ("omit", 3, |site| site.remove().map(drop)),
+    ("omit", 3, |site| {
+        remove(site.object, site.pointer).map(drop)
+    }),
     ("misspell key", 1, misspell_key),
     ("indent", 1, outdent),
     ("type", 1, change_type),
@@ -118,7 +120,7 @@ fn collect_pointers(value: &Value, prefix: &str, pointers: &mut Vec<String>) {
 }
 
 /// Splits a pointer into its parent and its unescaped last step.
-fn split(pointer: &str) -> Option<(&str, String)> {
+pub(crate) fn split(pointer: &str) -> Option<(&str, String)> {
     let (parent, step) = pointer.rsplit_once('/')?;
     Some((parent, step.replace("~1", "/").replace("~0", "~")))
 }
@@ -129,17 +131,18 @@ impl Site<'_> {
         *value = new(value, self.random)?;
         Some(())
     }
+}
 
-    fn remove(&mut self) -> Option<Value> {
-        let (parent, step) = split(self.pointer)?;
-        match self.object.pointer_mut(parent)? {
-            Value::Array(items) => Some(items.remove(step.parse().ok()?)),
-            other => other.as_object_mut()?.remove(&step),
-        }
+/// Removes and returns the value at a pointer.
+pub(crate) fn remove(object: &mut Value, pointer: &str) -> Option<Value> {
+    let (parent, step) = split(pointer)?;
+    match object.pointer_mut(parent)? {
+        Value::Array(items) => Some(items.remove(step.parse().ok()?)),
+        other => other.as_object_mut()?.remove(&step),
     }
 }
 
-fn misspell(text: &str, random: &mut Random) -> String {
+pub(crate) fn misspell(text: &str, random: &mut Random) -> String {
     let mut chars: Vec<char> = text.chars().collect();
     let index = random.below(chars.len());
     match (random.below(4), chars.first().copied()) {
