@@ -97,7 +97,7 @@ impl Client {
         Ok(client)
     }
 
-    fn request(&self, method: &str, path: &str, body: &str) -> Result<(u16, String)> {
+    pub(crate) fn request(&self, method: &str, path: &str, body: &str) -> Result<(u16, String)> {
         let mut request = ureq::http::Request::builder()
             .method(method)
             .uri(format!("{}{path}", self.server));
@@ -181,7 +181,12 @@ impl Client {
             .bytes()
             .map(|byte| format!("%{byte:02X}"))
             .collect();
-        let path = format!("{collection}/{name}?fieldManager=fluxlint&force=true{query}");
+        self.apply_at(&format!("{collection}/{name}"), &object, query)
+    }
+
+    /// Applies an object at its URL path.
+    pub(crate) fn apply_at(&self, path: &str, object: &Value, query: &str) -> Result<Answer> {
+        let path = format!("{path}?fieldManager=fluxlint&force=true{query}");
         let (status, body) = self.request("PATCH", &path, &object.to_string())?;
         let message = match status {
             ..300 => String::new(),

@@ -1,5 +1,5 @@
-//! Compares fluxlint's validation with server-side dry runs on a disposable API server, and its
-//! predicted deletions with those of Flux.
+//! Compares fluxlint's validation with server-side dry runs on a disposable API server, its
+//! predicted deletions with those of Flux, and its findings about pods with a kubelet.
 
 mod client;
 mod compare;
@@ -7,6 +7,7 @@ mod corpus;
 mod deletions;
 mod mutate;
 mod oracle;
+mod pods;
 mod tally;
 mod updates;
 
@@ -14,6 +15,7 @@ pub use client::{Answer, Client};
 pub use compare::Comparison;
 pub use corpus::Corpus;
 pub use deletions::deletions;
+pub use pods::pods;
 pub use tally::Tally;
 pub use updates::updates;
 
@@ -27,6 +29,11 @@ fn digest(text: &str) -> String {
         .iter()
         .map(|byte| format!("{byte:02x}"))
         .collect()
+}
+
+/// Returns a JSON array's items, or none for another type.
+fn items(list: &serde_json::Value) -> impl Iterator<Item = &serde_json::Value> {
+    list.as_array().into_iter().flatten()
 }
 
 /// Returns a JSON string's contents, or `""` for another type.

@@ -1,4 +1,4 @@
-//! `cargo xtask diff-apiserver` and `diff-deletions`.
+//! `cargo xtask diff-apiserver`, `diff-deletions` and `diff-pods`.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -13,6 +13,9 @@ fn main() -> ExitCode {
         }),
         ("diff-deletions", |args| {
             dryrun::deletions(args).map_err(|error| error.to_string())
+        }),
+        ("diff-pods", |args| {
+            dryrun::pods(args).map_err(|error| error.to_string())
         }),
     ])
 }

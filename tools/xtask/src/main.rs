@@ -49,7 +49,7 @@ fn package_for(command: &str) -> Option<&'static str> {
         "corpus" | "defects" | "faults" | "sources" => "fluxlint-corpus",
         "diff-flux" | "diff-helm" | "diff-kustomize" | "diff-release" | "diff-template"
         | "diff-yaml" | "fuzz-seeds" | "oracle" => "fluxlint-differential",
-        "diff-apiserver" | "diff-deletions" => "fluxlint-dryrun",
+        "diff-apiserver" | "diff-deletions" | "diff-pods" => "fluxlint-dryrun",
         "simulate" => "fluxlint-simulator",
         _ => return None,
     })

@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use self::cluster::Cluster;
 use self::history::History;
-use crate::{Result, text};
+use crate::{Result, items, text};
 
 const COMMITS: usize = 3;
 const MISSED: &str = "deleted without an announcement";
@@ -86,10 +86,6 @@ struct Announcement {
     certain: BTreeSet<String>,
     /// The names of the objects that an orphaned Kustomization can prune in a later commit.
     exposed: BTreeSet<String>,
-}
-
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
 }
 
 fn announcement(repository: &Path, program: &Path, commit: usize) -> Result<Announcement> {
