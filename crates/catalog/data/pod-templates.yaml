@@ -7,3 +7,7 @@ kinds:
   - {group: apps.kruise.io, kind: [BroadcastJob, CloneSet, DaemonSet, StatefulSet], unless: *idle, podTemplates: spec.template}
   - {group: apps.kruise.io, kind: AdvancedCronJob, unless: object.spec.paused, podTemplates: spec.template.jobTemplate|broadcastJobTemplate.spec.template}
   - {group: apps.openshift.io, kind: DeploymentConfig, unless: *idle, podTemplates: spec.template}
+  # These create nothing that their own pods could read.
+  - {group: argoproj.io, kind: Rollout, complete: true}
+  - {group: apps.kruise.io, kind: [AdvancedCronJob, BroadcastJob, CloneSet, DaemonSet, StatefulSet], complete: true}
+  - {group: apps.openshift.io, kind: DeploymentConfig, complete: true}

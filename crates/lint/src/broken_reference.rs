@@ -61,7 +61,13 @@ fn check_matching(
     let mut causes: BTreeMap<_, Vec<Site<'_>>> = BTreeMap::new();
     for (broken, import, declared) in internal::broken_references(linked) {
         let usage = declared.is_none().then_some(broken.usage);
+        // FL-R031 reports a slip in a name that is read only once.
+        let is_suspect = declared.is_some_and(|it| it.is_read_once)
+            && internal::suspects(linked)
+                .iter()
+                .any(|it| it.resource == import.place);
         if is_wanted(usage)
+            && !is_suspect
             && let Some(object) = linked.objects(import).next()
         {
             let part = import

@@ -4,7 +4,7 @@ use ecow::EcoString;
 use kubeapi::internal::quantity::Quantity;
 use kubeapi::internal::workload::{Container, Pod, known, references};
 use model::ImageRef;
-use model::internal::has_placeholder;
+use model::internal::{UNKNOWN_HASH, has_placeholder};
 use yaml::Node;
 
 use crate::types::items_at;
@@ -35,6 +35,10 @@ pub enum Fault {
     Memory,
     /// `subPathExpr` has this variable, which is not set.
     SubPathVariable(EcoString),
+    /// `workingDir` is not absolute.
+    WorkingDirectory,
+    /// An `emptyDir` has a medium that does not exist.
+    Medium,
     /// `resourceFieldRef` names a container that the pod lacks.
     Container,
 }
@@ -65,7 +69,9 @@ pub(crate) fn refusals(pod: &Pod) -> Vec<Refusal> {
 fn check(pod: &Pod, container: &Container, refuse: &mut impl FnMut(Fault, &Node)) {
     // The image triggers of OpenShift fill in a blank image.
     if let Some(image) = container.node.get("image")
-        && known(image).is_some_and(|it| !it.trim().is_empty() && ImageRef::parse(it).is_none())
+        && known(image).is_some_and(|it| {
+            !it.trim().is_empty() && !it.contains(UNKNOWN_HASH) && ImageRef::parse(it).is_none()
+        })
     {
         refuse(Fault::Image, image);
     }
@@ -100,6 +106,25 @@ fn check(pod: &Pod, container: &Container, refuse: &mut impl FnMut(Fault, &Node)
         let mut names = references(known(expression).unwrap_or_default());
         if let Some(name) = names.find(|name| is_unset(container, name)) {
             refuse(Fault::SubPathVariable(name.into()), expression);
+        }
+    }
+    // A path on Windows starts with a drive or a backslash.
+    if let Some(directory) = container.node.get("workingDir")
+        && known(directory).is_some_and(|it| {
+            !it.is_empty() && !it.starts_with(['/', '\\']) && it.get(1..2) != Some(":")
+        })
+    {
+        refuse(Fault::WorkingDirectory, directory);
+    }
+    for mount in &container.mounts {
+        if let Some(medium) = pod
+            .volume(mount)
+            .and_then(|it| it.node.path(&["emptyDir", "medium"]))
+            && known(medium).is_some_and(|it| {
+                !matches!(it, "" | "Memory" | "HugePages") && !it.starts_with("HugePages-")
+            })
+        {
+            refuse(Fault::Medium, medium);
         }
     }
     let variables = container

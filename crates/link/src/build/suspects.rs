@@ -36,6 +36,10 @@ impl Linked<'_> {
         mentions: Vec<Mention>,
         base: Option<&Base<'_>>,
     ) -> (Vec<Suspect>, Spellings) {
+        // The source of a claim may be gone, so a slip in its name is only suspicious.
+        let read_once = self.declared.iter().filter(|(_, it)| it.is_read_once);
+        let read_once =
+            rustc_hash::FxHashSet::from_iter(read_once.map(|(at, _)| &self.imports[*at].place));
         // The other imports repeat a reference, or do not come from a name.
         let written = self.imports.iter().filter(|import| {
             (self.is_checked(import) || matches!(import.cause, Cause::Substitute | Cause::Values))
@@ -45,7 +49,9 @@ impl Linked<'_> {
         let written = written.map(|import| {
             let is_assumed = match self.state(import) {
                 ImportState::Assumed(_) => Some(true),
-                ImportState::Missing if import.optional => Some(false),
+                ImportState::Missing if import.optional || read_once.contains(&import.place) => {
+                    Some(false)
+                }
                 _ => None,
             };
             let mention = Mention {
@@ -76,6 +82,10 @@ impl Linked<'_> {
             let (resource, Some(is_assumed)) = (&mention.resource, *is_assumed) else {
                 continue;
             };
+            // The table of needs has decided on these.
+            if !is_assumed && self.missing.contains_key(resource) && !read_once.contains(resource) {
+                continue;
+            }
             let suspicion = (known.entry((resource, is_assumed)))
                 .or_insert_with(|| self.suspect(resource, is_assumed, &spellings, base));
             suspects.extend(suspicion.clone().map(|suspicion| Suspect {
@@ -143,9 +153,7 @@ impl Linked<'_> {
                     !is_preexisting() && self.search_index().namespaces(resource).is_empty()
                 })
         };
-        // The table of needs has decided on the others.
-        let is_open = is_assumed || !self.missing.contains_key(resource);
-        if !is_open || resource.item.is_undecided() || self.given.has(resource) {
+        if resource.item.is_undecided() || self.given.has(resource) {
             return None;
         }
         ((!is_assumed).then(in_git).flatten().or_else(in_references))

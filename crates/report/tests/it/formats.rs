@@ -428,7 +428,7 @@ fn no_format_leaks_secrets_or_control_characters() {
             c => c.is_control(),
         };
         let bad: Vec<char> = text.chars().filter(|c| is_bad(*c)).collect();
-        assert_eq!(bad, [], "{name}: {text:?}");
+        assert!(bad.is_empty(), "{name}: {bad:?} in {text:?}");
         // The text format may contain only its own escape sequences.
         assert!(!text.contains("</script>\u{1b}"), "{name}");
     }

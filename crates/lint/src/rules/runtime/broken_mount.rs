@@ -1,7 +1,7 @@
 //! FL-R034: a container does not get a file that it mounts or names.
 
 use ecow::eco_format;
-use kubeapi::internal::workload::{Mount, absolute, below, known};
+use kubeapi::internal::workload::{Mount, absolute, below, known, references};
 use link::internal::{Channel, Files, LinkedContainer};
 use link::{Linked, is_literal, items_at, nearest};
 use yaml::Node;
@@ -20,6 +20,12 @@ pub(crate) const RULE: Rule = Rule {
     check,
 };
 
+/// The files and directories that nearly every container has.
+const SYSTEM_FILES: [&str; 4] = ["/bin/sh", "/etc/group", "/etc/nsswitch.conf", "/etc/passwd"];
+const SYSTEM_DIRECTORIES: [&str; 9] = [
+    "", "/bin", "/dev", "/etc", "/proc", "/root", "/tmp", "/usr", "/var",
+];
+
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     facts::check(
         linked,
@@ -32,6 +38,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                     check_mount_point(&it, mount, facts);
                 }
                 check_volume_modes(linked, &it, facts);
+                check_runtime_paths(&it, facts);
                 if facts.is_compared {
                     check_named_files(&it, facts);
                 }
@@ -48,7 +55,75 @@ fn names<'a>(files: &'a Files<'_>) -> Vec<&'a str> {
         .collect()
 }
 
+/// Checks the other paths that the runtime creates before it starts the program.
+fn check_runtime_paths(it: &LinkedContainer<'_>, facts: &mut Facts) {
+    for field in ["workingDir", "terminationMessagePath"] {
+        let Some(value) = it.container.node.get(field) else {
+            continue;
+        };
+        let Some(path) = known(value).filter(|it| it.starts_with('/')).map(absolute) else {
+            continue;
+        };
+        let found = it.locate(&path);
+        let is_file = SYSTEM_FILES.contains(&path.as_str())
+            || found
+                .iter()
+                .any(|(_, files, inner)| files.list.iter().any(|it| it.path == *inner));
+        let is_mount = it
+            .container
+            .mounts
+            .iter()
+            .any(|it| below(&it.path, &path).is_some());
+        let is_directory = !is_file && (is_mount || SYSTEM_DIRECTORIES.contains(&path.as_str()));
+        let problem = match field {
+            "workingDir" if is_file => Some("is a file"),
+            "terminationMessagePath" if is_directory => Some("is a directory"),
+            _ if !is_mount
+                && found.is_some_and(|(_, files, inner)| files.contains(&inner) == Some(false)) =>
+            {
+                Some("is missing from a read-only volume")
+            }
+            _ => None,
+        };
+        facts.require(&[&it.container.name, field], problem.is_none(), || {
+            let message = eco_format!(
+                "the `{field}` of {} {}",
+                describe(it),
+                problem.unwrap_or_default()
+            );
+            Violation::new(Basis::Decided, value, message)
+                .note("the container cannot start (\"StartError\")")
+                .help("correct the path, or remove the field")
+        });
+    }
+}
+
 fn check_sub_path(it: &LinkedContainer<'_>, mount: &Mount, facts: &mut Facts) {
+    // FL-R033 reports a container without `envFrom`.
+    if let Some(value) = mount
+        .node
+        .get("subPathExpr")
+        .filter(|_| !it.container.inherited.is_empty())
+    {
+        for name in references(known(value).unwrap_or_default()) {
+            facts.require(
+                &[&it.container.name, "subPathExpr", name],
+                it.has_variable(name),
+                || {
+                    Violation::new(
+                        Basis::Decided,
+                        value,
+                        eco_format!(
+                            "{} has no value for `$({name})` in `subPathExpr`",
+                            describe(it)
+                        ),
+                    )
+                    .note("the container cannot start (\"missing value for\")")
+                    .help("set the variable in `env` or `envFrom`")
+                },
+            );
+        }
+    }
     let Some((value, path)) = mount.sub_path().and_then(|it| Some((it, known(it)?))) else {
         return;
     };
@@ -109,6 +184,11 @@ fn check_mount_point(it: &LinkedContainer<'_>, mount: &Mount, facts: &mut Facts)
             !files.is_complete || files.list.iter().any(|it| it.path == path)
         })
     };
+    let is_directory = mount.sub_path().or(mount.node.get("subPathExpr")).is_none()
+        && it
+            .pod
+            .volume(mount)
+            .is_none_or(|it| it.node.get("hostPath").is_none());
     let problem = match (mount.path.as_str(), outer) {
         ("", _) => Some((
             Basis::Decided,
@@ -119,6 +199,25 @@ fn check_mount_point(it: &LinkedContainer<'_>, mount: &Mount, facts: &mut Facts)
             Basis::Decided,
             "where the runtime mounts files of its own".into(),
             "read-only file system",
+        )),
+        (path, _) if SYSTEM_FILES.contains(&path) && is_directory => Some((
+            Basis::Decided,
+            "a directory over a file".into(),
+            "not a directory",
+        )),
+        (path, _)
+            if SYSTEM_DIRECTORIES.contains(&path) && mount.sub_path().is_some() && is_file() =>
+        {
+            Some((
+                Basis::Decided,
+                "a file over a directory".into(),
+                "not a directory",
+            ))
+        }
+        ("/bin" | "/lib" | "/usr" | "/usr/bin", _) if is_directory => Some((
+            Basis::Inferred,
+            "which hides the programs of the image".into(),
+            "no such file or directory",
         )),
         // In most images, `/var/run` is a link to `/run`.
         ("/run" | "/run/secrets", _) if is_projected(mount) && has_token => Some((

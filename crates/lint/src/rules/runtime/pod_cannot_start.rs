@@ -115,6 +115,18 @@ fn report(workload: Deployed<'_>, refusal: &Refusal, text: EcoString, sink: &mut
             "it cannot start (\"CreateContainerConfigError: missing value for\")",
             "set the variable in the `env` of the same container",
         ),
+        Fault::WorkingDirectory => (
+            "workingDir",
+            eco_format!("has the relative `workingDir: {text}`"),
+            "it cannot start (\"Cwd must be an absolute path\")",
+            "start the path with `/`; variables are not expanded here",
+        ),
+        Fault::Medium => (
+            "medium",
+            eco_format!("mounts an `emptyDir` with the unknown medium `{text}`"),
+            "it cannot start (\"unknown storage medium\")",
+            "use `Memory`, or remove `medium` to use the node's disk",
+        ),
         Fault::Container => (
             "resourceFieldRef",
             eco_format!("reads the resources of `{text}`, which is no container of its pod"),

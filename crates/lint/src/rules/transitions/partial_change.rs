@@ -62,6 +62,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                     "path",
                     moved_mount(&old, &new).or_else(|| moved_path(&old, &new)),
                 ),
+                ("claim", misspelt_mount(&old, &new)),
                 ("sidecar", former_sidecar(&old.it, &new.it)),
             ];
             for (key, violation) in found {
@@ -199,7 +200,7 @@ fn stale_port(old: &Revision<'_>, new: &Revision<'_>) -> Option<Violation> {
             ),
             field.span,
         )
-        .help("use one port in all of these places, as the base does");
+        .help("use the program's port in each probe and `targetPort`, as the base does");
     Some(violation)
 }
 
@@ -301,7 +302,7 @@ fn moved_mount(old: &Revision<'_>, new: &Revision<'_>) -> Option<Violation> {
             );
             let violation = Violation::new(Basis::Guessed, value, message)
                 .word(path)
-                .help("use the new path here too, or restore the mount");
+                .help("use the same path in the setting and in `mountPath`");
             Some(match moved {
                 Some(mount) => violation.note_at(
                     eco_format!("the volume `{}` is now at `{}`", mount.volume, mount.path),
@@ -371,6 +372,43 @@ fn moved_path(old: &Revision<'_>, new: &Revision<'_>) -> Option<Violation> {
             )
             .help("change `mountPath` too, or restore the path");
         Some(violation)
+    })
+}
+
+/// Finds a claim that moves by a typo, although the same image decides where its data is.
+fn misspelt_mount(old: &Revision<'_>, new: &Revision<'_>) -> Option<Violation> {
+    let [before, after] = [old.it.container, new.it.container];
+    let is_named = |path: &str| new.paths.keys().any(|(own, _)| below(own, path).is_some());
+    let mut moved = after
+        .mounts
+        .iter()
+        .filter(|it| before.mounts.iter().all(|old| old.path != it.path));
+    moved.find_map(|mount| {
+        let former = before
+            .mounts
+            .iter()
+            .find(|it| it.volume == mount.volume && link::is_typo(&it.path, &mount.path))?;
+        let is_slip = new
+            .it
+            .pod
+            .volume(mount)
+            .is_none_or(|it| it.claim().is_some())
+            && before.node.str_at(&["image"]) == after.node.str_at(&["image"])
+            && after.mount_of(&former.path).is_none()
+            && !is_named(&mount.path)
+            && !is_named(&former.path);
+        let message = eco_format!(
+            "{} now mounts its data at `{}`, but no setting moves it from `{}`",
+            describe(&new.it),
+            mount.path,
+            former.path
+        );
+        let violation = Violation::new(Basis::Guessed, mount.node.get("mountPath")?, message);
+        is_slip.then(|| {
+            violation
+                .note("unless the old path was wrong, the program starts without its data")
+                .help("restore the path")
+        })
     })
 }
 
