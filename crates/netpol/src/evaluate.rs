@@ -6,8 +6,11 @@ use yaml::{Node, Span};
 
 use crate::generate::Direction;
 use crate::network::{Connection, Network, Peer};
-use crate::selector::{Labels, NAMESPACE_NAME, is_known, is_runtime_label, items, labels, matches};
-use crate::service::{Port, PortValue, port_number, protocol};
+use crate::policy::identity::{Cluster, Namespaces};
+use crate::policy::{Packet, Policies, field, kubernetes};
+use crate::selector::{NAMESPACE_NAME, is_known, items, labels};
+use crate::service::port_number;
+use crate::traffic::End;
 use crate::workload::Workload;
 
 /// The policies that isolate one end of a connection without allowing it.
@@ -40,7 +43,7 @@ pub struct UnusedRule {
 pub struct Evaluator<'a> {
     network: &'a Network,
     policies: &'a [&'a Node],
-    namespaces: BTreeMap<&'a str, Labels>,
+    namespaces: Namespaces,
     /// For each workload, the policies that may select it.
     selecting: Vec<Vec<usize>>,
     /// For each policy, the workloads that it may select.
@@ -65,30 +68,26 @@ impl<'a> Evaluator<'a> {
                 .or_default()
                 .push(at);
         }
-        let index = LabelIndex::new(workloads);
+        let manifests = Vec::from_iter(policies.iter().map(|node| catalog::Resource {
+            group: "networking.k8s.io",
+            kind: "NetworkPolicy",
+            namespace: namespace_of(node),
+            name: "",
+            node,
+        }));
+        let index = Policies::new(network, &manifests);
         let mut selecting = vec![Vec::new(); workloads.len()];
         let mut selected = vec![Vec::new(); policies.len()];
-        for (at, policy) in policies.iter().enumerate() {
-            let candidates = index
-                .candidates(policy)
-                .or_else(|| by_namespace.get(namespace_of(policy)).cloned());
-            for workload in candidates.unwrap_or_default() {
-                if selects(policy, &workloads[workload]) != Some(false) {
-                    selecting[workload].push(at);
-                    selected[at].push(workload);
-                }
+        for (workload, own) in selecting.iter_mut().enumerate() {
+            for (at, _) in index.of_workload(workload) {
+                own.push(at);
+                selected[at].push(workload);
             }
         }
-        let namespaces = namespaces.into_iter().filter_map(|object| {
-            let name = object.str_at(&["metadata", "name"])?;
-            let mut labels = labels(object.path(&["metadata", "labels"]));
-            labels.insert(NAMESPACE_NAME.into(), name.into());
-            Some((name, labels))
-        });
         Evaluator {
             network,
             policies,
-            namespaces: namespaces.collect(),
+            namespaces: Namespaces::new(namespaces),
             selecting,
             selected,
             unknown_namespaces: by_namespace
@@ -113,7 +112,7 @@ impl<'a> Evaluator<'a> {
                     .workload(other)
                     .is_some_and(|other| other.host_network);
             let mut policies: Vec<usize> = self.applicable(own, direction).collect();
-            policies.retain(|at| selects(self.policies[*at], workload) == Some(true));
+            policies.retain(|at| self.selects(*at, workload));
             let is_denied = !is_exempt
                 && !policies.is_empty()
                 && self.allowing(connection, direction).next().is_none();
@@ -128,8 +127,7 @@ impl<'a> Evaluator<'a> {
     /// Whether a policy certainly restricts a direction of a workload.
     pub(crate) fn is_isolated(&self, workload: usize, direction: Direction) -> bool {
         let pods = &self.network.workloads()[workload];
-        (self.applicable(&Peer::Workload(workload), direction))
-            .any(|at| selects(self.policies[at], pods) == Some(true))
+        (self.applicable(&Peer::Workload(workload), direction)).any(|at| self.selects(at, pods))
     }
 
     /// Returns the unused rules among those whose peers all select known workloads by label.
@@ -174,7 +172,12 @@ impl<'a> Evaluator<'a> {
             let selector = labels(peer.path(&["podSelector", "matchLabels"]));
             let before = found.len();
             for namespace in self.candidate_namespaces(policy, peer) {
-                if self.admits_namespace(policy, peer, namespace) {
+                if kubernetes::selects_peer(
+                    namespace_of(policy),
+                    peer,
+                    self.cluster().any_pod_in(namespace),
+                ) != Some(false)
+                {
                     found.extend(self.network.select(&namespace.into(), &selector));
                 }
             }
@@ -208,46 +211,38 @@ impl<'a> Evaluator<'a> {
             let policy = self.policies[at];
             let rules = rules(policy, direction).iter().enumerate();
             rules.filter_map(move |(index, rule)| {
-                let (peers, ports) = (
-                    items(rule, &[direction.peer_field()]),
-                    items(rule, &["ports"]),
-                );
-                let has_peer = peers.is_empty()
-                    || peers
-                        .iter()
-                        .any(|peer| self.admits_peer(policy, peer, other));
-                let has_port = ports.is_empty()
-                    || connection.ports.is_empty()
-                    || ports.iter().any(|entry| {
-                        connection.ports.iter().any(|port| {
-                            admits_port(entry, port, self.network.workload(&connection.to))
-                        })
-                    });
-                (has_peer && has_port).then_some((at, index))
+                let (peer, server) = (&End::of(other), self.network.workload(&connection.to));
+                let mut ports = connection
+                    .ports
+                    .iter()
+                    .map(Some)
+                    .chain(connection.ports.is_empty().then_some(None));
+                let may_allow = ports.any(|port| {
+                    let packet = Packet {
+                        direction,
+                        peer,
+                        port,
+                        server,
+                    };
+                    kubernetes::allows(self.cluster(), namespace_of(policy), rule, packet)
+                        != Some(false)
+                });
+                may_allow.then_some((at, index))
             })
         })
     }
 
-    fn admits_peer(&self, policy: &Node, entry: &Node, peer: &Peer) -> bool {
-        // Pod addresses are unknown, and some plugins match them against an `ipBlock`.
-        if field(entry, "ipBlock").is_some() || !entry.is_map() {
-            return true;
+    fn cluster(&self) -> Cluster<'_> {
+        Cluster {
+            network: self.network,
+            namespaces: &self.namespaces,
         }
-        let (namespace, labels, is_partial) = match (peer, self.network.workload(peer)) {
-            (_, Some(workload)) => (&workload.namespace, &workload.labels, workload.is_custom()),
-            (
-                Peer::Pods {
-                    namespace,
-                    selector,
-                },
-                _,
-            ) => (namespace, selector, true),
-            _ => return true,
-        };
-        self.admits_namespace(policy, entry, namespace)
-            && field(entry, "podSelector").is_none_or(|selector| {
-                matches(selector, labels, |key| is_partial || is_runtime_label(key)) != Some(false)
-            })
+    }
+
+    /// Whether a policy certainly selects a workload of its namespace.
+    fn selects(&self, policy: usize, workload: &Workload) -> bool {
+        let spec = self.policies[policy].get("spec");
+        spec.and_then(|it| kubernetes::selects(it, self.cluster().identity(workload))) == Some(true)
     }
 
     /// Returns a sorted superset of the namespaces with workloads that a peer admits.
@@ -264,78 +259,6 @@ impl<'a> Evaluator<'a> {
         candidates.sort_unstable();
         candidates
     }
-
-    fn admits_namespace(&self, policy: &Node, entry: &Node, namespace: &str) -> bool {
-        let Some(selector) = field(entry, "namespaceSelector") else {
-            return namespace == namespace_of(policy) || !is_known(namespace);
-        };
-        let result = match self.namespaces.get(namespace) {
-            Some(labels) => matches(selector, labels, |key| key.contains(".fluxcd.io/")),
-            None => matches(
-                selector,
-                &Labels::from([(NAMESPACE_NAME.into(), namespace.into())]),
-                |_| true,
-            ),
-        };
-        result != Some(false)
-    }
-}
-
-/// Workloads by namespace and label, to avoid testing each policy against a whole namespace.
-#[derive(Default)]
-struct LabelIndex<'a> {
-    /// The workloads whose labels are all known, by namespace, key and value.
-    by_label: BTreeMap<[&'a str; 3], Vec<usize>>,
-    /// The other workloads, by namespace.
-    undecided: BTreeMap<&'a str, Vec<usize>>,
-}
-
-impl<'a> LabelIndex<'a> {
-    fn new(workloads: &'a [Workload]) -> Self {
-        let mut index = LabelIndex::default();
-        for (at, workload) in workloads.iter().enumerate() {
-            if workload.is_custom() || !workload.labels.values().all(|value| is_known(value)) {
-                index
-                    .undecided
-                    .entry(&workload.namespace)
-                    .or_default()
-                    .push(at);
-                continue;
-            }
-            for (key, value) in &workload.labels {
-                index
-                    .by_label
-                    .entry([&workload.namespace, key, value])
-                    .or_default()
-                    .push(at);
-            }
-        }
-        index
-    }
-
-    /// Returns a sorted superset of the workloads that a policy may select, or `None` if it requires
-    /// no known label.
-    fn candidates(&self, policy: &Node) -> Option<Vec<usize>> {
-        let namespace = namespace_of(policy);
-        let required = labels(policy.path(&["spec", "podSelector", "matchLabels"]));
-        let rarest = required
-            .iter()
-            .filter(|(key, value)| is_known(key) && is_known(value) && !is_runtime_label(key))
-            .map(|(key, value)| {
-                self.by_label
-                    .get(&[namespace, key, value])
-                    .map_or(&[][..], Vec::as_slice)
-            })
-            .min_by_key(|workloads| workloads.len())?;
-        let mut candidates = rarest.to_vec();
-        candidates.extend(self.undecided.get(namespace).into_iter().flatten());
-        candidates.sort_unstable();
-        Some(candidates)
-    }
-}
-
-fn field<'a>(node: &'a Node, name: &str) -> Option<&'a Node> {
-    node.get(name).filter(|value| !value.is_null())
 }
 
 fn namespace_of(policy: &Node) -> &str {
@@ -348,48 +271,14 @@ fn rules(policy: &Node, direction: Direction) -> &[Node] {
     items(policy, &["spec", direction.field()])
 }
 
-fn selects(policy: &Node, workload: &Workload) -> Option<bool> {
-    policy
-        .path(&["spec", "podSelector"])
-        .map_or(Some(true), |selector| {
-            matches(selector, &workload.labels, |key| {
-                workload.is_custom() || is_runtime_label(key)
-            })
-        })
-}
-
 fn isolates(policy: &Node, direction: Direction) -> bool {
-    match items(policy, &["spec", "policyTypes"]) {
-        [] => direction == Direction::Ingress || !rules(policy, direction).is_empty(),
-        types => types
-            .iter()
-            .any(|name| name.as_str() == Some(direction.policy_type())),
-    }
+    policy
+        .get("spec")
+        .is_some_and(|spec| kubernetes::isolates(spec, direction))
 }
 
 fn is_dns(rule: &Node) -> bool {
     items(rule, &["ports"])
         .iter()
         .any(|entry| entry.get("port").and_then(port_number) == Some(53))
-}
-
-fn admits_port(entry: &Node, port: &Port, server: Option<&Workload>) -> bool {
-    if is_known(protocol(entry)) && port.protocol != protocol(entry) {
-        return false;
-    }
-    let Some(allowed) = Port::read(entry, "port").filter(|port| is_known(&port.to_string())) else {
-        return true;
-    };
-    let resolved = match server {
-        Some(server) => server.resolve(&allowed),
-        None => Some(allowed),
-    };
-    resolved.is_some_and(|allowed| match (allowed.value, &port.value) {
-        (PortValue::Number(first), PortValue::Number(number)) => {
-            let last =
-                field(entry, "endPort").map_or(first, |end| port_number(end).unwrap_or(u16::MAX));
-            (first..=last).contains(number)
-        }
-        _ => true,
-    })
 }

@@ -12,9 +12,11 @@ mod hint;
 mod host;
 mod infer;
 mod network;
+mod policy;
 mod scope;
 mod selector;
 mod service;
+mod traffic;
 mod unknown;
 mod workload;
 
@@ -32,6 +34,8 @@ pub mod internal {
     pub use crate::address::{ServiceAddress, service_addresses};
     pub use crate::host::{is_host_key, uncommented_lines};
     pub use crate::infer::{Inference, Inferred, Manifest, Origin};
+    pub use crate::policy::{Access, Blocker, POLICY_KINDS, Policies, Selection};
     pub use crate::scope::limit;
+    pub use crate::traffic::{Call, End, Flow, Outcome, Purpose, Traffic, Written};
     pub use crate::unknown::{Doubt, Summary, doubt, summaries};
 }

@@ -29,6 +29,8 @@ pub struct Workload {
     pub span: Span,
     /// Whether it certainly runs several pods.
     pub(crate) is_replicated: bool,
+    /// The ServiceAccount, or `None` if there is no pod template.
+    pub(crate) account: Option<EcoString>,
     /// The named container ports, or `None` if there is no pod template.
     named_ports: Option<Vec<(EcoString, Port)>>,
 }
@@ -65,6 +67,8 @@ impl Workload {
                 Port::read(port, "containerPort")?,
             ))
         });
+        let account = catalog::pods::service_account(&pod.spec);
+        workload.account = Some(account.map_or_else(|| "default".into(), |(name, _)| name));
         workload.named_ports = Some(ports.collect());
         workload
     }
@@ -82,6 +86,7 @@ impl Workload {
             host_network: false,
             span: object.span,
             is_replicated: false,
+            account: None,
             named_ports: None,
         }
     }
