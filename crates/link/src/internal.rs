@@ -15,6 +15,7 @@ pub use crate::build::preexisting::is_declarable;
 pub use crate::build::readiness::Waiters;
 pub use crate::query::container::{Channel, Files, LinkedContainer, Setting};
 pub use crate::query::retry_budget::fails_installation;
+pub use crate::query::traffic::ClusterTraffic;
 pub use crate::query::unblocked::{Obstacle, Unblocked};
 use crate::types::KindKey;
 pub use crate::types::broken_reference::{Declared, Hindrance, Withheld};
@@ -169,4 +170,14 @@ pub fn is_imported(linked: &Linked<'_>, resource: &ClusterResourceRef) -> bool {
 /// Returns the values of a release, merged from `valuesFrom` and `values`.
 pub fn values<'a>(linked: &'a Linked<'_>, release: usize) -> Option<&'a yaml::Node> {
     linked.values(release)
+}
+
+/// Iterates over the group and name of each kind that has objects.
+pub fn kinds<'a>(linked: &'a Linked<'_>) -> impl Iterator<Item = (&'a str, &'a str)> {
+    let groups = linked.inventory.kinds.iter();
+    groups.flat_map(|(group, kinds)| {
+        kinds
+            .keys()
+            .map(move |kind| (group.as_str(), kind.as_str()))
+    })
 }

@@ -8,11 +8,34 @@ use crate::address::{leading_port, service_addresses};
 use crate::hint::{is_cloud_setting, is_external_name};
 
 /// A host that a string refers to.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Host {
     pub name: EcoString,
     pub port: Option<u16>,
     pub scheme: Option<EcoString>,
+    /// Whether a variable or a template supplies the port.
+    pub has_unknown_port: bool,
+}
+
+impl Host {
+    /// Returns the namespace and name of the Service that it stands for in the namespace `own`, and
+    /// whether it has `.svc`.
+    pub fn service<'a>(&'a self, own: &'a str) -> (&'a str, &'a str, bool) {
+        let address = service_addresses(&self.name).find(|it| it.domain != "clusterset.local");
+        let (name, namespace) = self.name.split_once('.').unwrap_or((&self.name, own));
+        address.map_or((namespace, name, false), |it| (it.namespace, it.name, true))
+    }
+
+    /// Returns the port, or the default of its scheme.
+    pub fn effective_port(&self) -> Option<u16> {
+        self.port.or(
+            match self.scheme.as_deref().filter(|_| !self.has_unknown_port) {
+                Some("http") => Some(80),
+                Some("https") => Some(443),
+                _ => None,
+            },
+        )
+    }
 }
 
 /// The hosts in a string.
@@ -22,6 +45,20 @@ pub(crate) struct Hosts {
     pub is_partial: bool,
     /// Whether it suggests an external host that is not in the list.
     pub has_hint: bool,
+}
+
+impl Hosts {
+    /// Returns a copy in which the hosts without a port have this one.
+    pub fn with_port(&self, port: u16) -> Hosts {
+        let list = self.list.iter().map(|host| Host {
+            port: host.port.or(Some(port)),
+            ..host.clone()
+        });
+        Hosts {
+            list: list.collect(),
+            ..*self
+        }
+    }
 }
 
 /// The endings of variable and flag names whose value is a host.
@@ -118,6 +155,7 @@ fn embedded_host(word: &str) -> Option<Host> {
         .into(),
         port: address.port,
         scheme: None,
+        has_unknown_port: false,
     })
 }
 
@@ -158,6 +196,7 @@ fn host(word: &str, key: &str) -> Option<Host> {
         name: name.trim_end_matches('.').into(),
         port,
         scheme: scheme.map(Into::into),
+        has_unknown_port: port.is_none() && authority.contains(':'),
     })
 }
 

@@ -5,7 +5,7 @@ use yaml::{Node, Span};
 
 use crate::build::linked::Linked;
 use crate::build::order::Order;
-use crate::types::{Deployed, Event, Phase, items_at};
+use crate::types::{Deployed, Event, Phase, items_at, resource};
 
 /// One occurrence of a Service's DNS name.
 #[derive(Clone, Copy, Debug)]
@@ -22,8 +22,8 @@ pub struct AddressUse<'a> {
 }
 
 impl<'a> Linked<'a> {
-    /// Returns the addresses in the `env`, `args` and `command` of containers and in ConfigMaps,
-    /// outside comment lines. Secrets are not read.
+    /// Returns the addresses in the `env`, `args` and `command` of containers and in ConfigMaps and
+    /// the templates of ExternalSecrets, outside comment lines. Secrets are not read.
     pub fn addresses(&self) -> Vec<AddressUse<'a>> {
         let mut found = Vec::new();
         for workload in self.workloads() {
@@ -39,9 +39,10 @@ impl<'a> Linked<'a> {
                 }
             }
         }
-        for config in self.objects_of_kind("", "ConfigMap") {
-            for entry in config.field(&["data"]).into_iter().flat_map(Node::entries) {
-                self.scan(config, &entry.value, &mut found);
+        let templates = self.objects_of_kind("external-secrets.io", "ExternalSecret");
+        for config in self.objects_of_kind("", "ConfigMap").chain(templates) {
+            for stored in catalog::internal::stored_values(resource(config.object)) {
+                self.scan(config, stored.value, &mut found);
             }
         }
         found

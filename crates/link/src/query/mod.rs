@@ -14,6 +14,7 @@ pub(crate) mod rollout;
 pub(crate) mod solve;
 pub(crate) mod suspended;
 pub(crate) mod timing;
+pub(crate) mod traffic;
 pub(crate) mod unblocked;
 pub(crate) mod unordered;
 pub(crate) mod unused;

@@ -1,26 +1,12 @@
 //! Infers the connections between the workloads of an entrypoint.
 
 use ecow::eco_format;
-use netpol::internal::{Inference, Inferred, Manifest, Origin};
+use netpol::internal::{Inference, Inferred, Manifest, Origin, POLICY_KINDS};
 use netpol::{GapKind, Network};
 use rustc_hash::FxHashSet;
 
 use crate::build::linked::Linked;
 use crate::types::Deployed;
-
-/// The groups and kinds of the other policies that can allow traffic.
-const OTHER_POLICIES: &[(&str, &str)] = &[
-    ("cilium.io", "CiliumNetworkPolicy"),
-    ("cilium.io", "CiliumClusterwideNetworkPolicy"),
-    ("crd.antrea.io", "NetworkPolicy"),
-    ("crd.antrea.io", "ClusterNetworkPolicy"),
-    ("crd.projectcalico.org", "NetworkPolicy"),
-    ("crd.projectcalico.org", "GlobalNetworkPolicy"),
-    ("projectcalico.org", "NetworkPolicy"),
-    ("projectcalico.org", "GlobalNetworkPolicy"),
-    ("policy.networking.k8s.io", "AdminNetworkPolicy"),
-    ("policy.networking.k8s.io", "ClusterNetworkPolicy"),
-];
 
 /// The connections that the manifests show, in the cluster that runs Flux.
 #[non_exhaustive]
@@ -43,30 +29,8 @@ impl<'a> Linked<'a> {
         &self,
         finish: fn(Inference<'_>) -> Inferred,
     ) -> InferredNetwork<'a> {
-        let ids = self
-            .inventory
-            .kinds
-            .values()
-            .flat_map(|kinds| kinds.values());
-        let mut objects: Vec<_> = (ids.flat_map(|ids| self.all_deployed(ids)))
-            .filter(|object| object.cluster().is_empty())
-            .collect();
-        objects.sort_by_key(|object| {
-            let identity = object.identity();
-            (
-                &identity.namespace,
-                &identity.name,
-                &identity.kind,
-                &identity.group,
-            )
-        });
-        let manifests = objects.iter().map(|object| Manifest {
-            node: &object.object.node,
-            pod: self.pods(object.id).next(),
-            unit: object.owner(),
-            is_authored: false,
-            selector: None,
-        });
+        let objects = self.objects_in("");
+        let manifests = objects.iter().map(|object| self.manifest(*object));
         let manifests: Vec<_> = manifests.collect();
         let unrendered: Vec<_> = (self.world.components.iter().zip(&self.is_incomplete))
             .filter(|(component, is_incomplete)| **is_incomplete || !component.cluster.is_empty())
@@ -96,6 +60,38 @@ impl<'a> Linked<'a> {
         }
     }
 
+    /// Returns the objects of a cluster, sorted by namespace and name.
+    pub(crate) fn objects_in(&self, cluster: &str) -> Vec<Deployed<'a>> {
+        let ids = self
+            .inventory
+            .kinds
+            .values()
+            .flat_map(|kinds| kinds.values());
+        let mut objects: Vec<_> = (ids.flat_map(|ids| self.all_deployed(ids)))
+            .filter(|object| object.cluster() == cluster)
+            .collect();
+        objects.sort_by_key(|object| {
+            let identity = object.identity();
+            (
+                &identity.namespace,
+                &identity.name,
+                &identity.kind,
+                &identity.group,
+            )
+        });
+        objects
+    }
+
+    pub(crate) fn manifest(&self, object: Deployed<'a>) -> Manifest<'_> {
+        Manifest {
+            node: &object.object.node,
+            pod: self.pods(object.id).next(),
+            unit: object.owner(),
+            is_authored: false,
+            selector: None,
+        }
+    }
+
     /// Returns the objects of a kind in the cluster that runs Flux.
     pub fn local_objects(&self, group: &str, kind: &str) -> impl Iterator<Item = Deployed<'a>> {
         self.objects_of_kind(group, kind)
@@ -104,9 +100,12 @@ impl<'a> Linked<'a> {
 
     /// Whether anything but the rendered NetworkPolicies may allow traffic in a namespace.
     pub fn may_have_other_policies(&self, namespace: &str) -> bool {
-        OTHER_POLICIES.iter().any(|(group, kind)| {
+        POLICY_KINDS[1..].iter().any(|(group, kind)| {
             // Kustomize also sets the namespace of cluster-scoped custom resources.
-            let is_namespaced = matches!(*kind, "NetworkPolicy" | "CiliumNetworkPolicy");
+            let is_namespaced = matches!(
+                *kind,
+                "NetworkPolicy" | "CiliumNetworkPolicy" | "FQDNNetworkPolicy"
+            );
             self.local_objects(group, kind)
                 .any(|policy| !is_namespaced || policy.namespace() == namespace)
         }) || self.may_exist("", "NetworkPolicy", namespace, namespace)

@@ -11,6 +11,7 @@ use crate::generate::Direction;
 use crate::network::{Peer, Reason};
 use crate::selector::items;
 use crate::service::{Port, port_number};
+use crate::traffic::{End, Purpose};
 use crate::unknown::Cause;
 
 /// The Ingress controllers that proxy traffic in their own pods.
@@ -25,7 +26,9 @@ fn reason(object: Resource<'_>, span: Span) -> Reason {
 impl Inference<'_> {
     pub(super) fn add_inbound(&mut self) {
         self.add_routes();
+        self.activity = Some((Purpose::Exposure, vec![End::World(None)]));
         self.add_exposed();
+        self.activity = Some((Purpose::Callback, vec![End::ApiServer]));
         for kind in [
             "MutatingWebhookConfiguration",
             "ValidatingWebhookConfiguration",
@@ -112,11 +115,63 @@ impl Inference<'_> {
                 });
                 let controllers = (controllers.entry((route.group, route.kind)))
                     .or_insert_with(|| self.roles.controllers(route));
+                let ends = self.unplaced_proxies(route, namespace, controllers);
+                self.activity = (!ends.is_empty()).then_some((Purpose::Exposure, ends));
                 for proxy in self.proxies(route, controllers) {
                     self.call(&proxy, target, port, &reason(route, link.target.span));
                 }
             }
         }
+    }
+
+    /// Describes the proxies of a route to a Service in `namespace`. Each runs beside its Gateway
+    /// or its controller.
+    fn unplaced_proxies(
+        &self,
+        route: Resource<'_>,
+        namespace: &str,
+        controllers: &[usize],
+    ) -> Vec<End> {
+        let proxy = |name, gateway: Option<&str>| {
+            let homes = controllers
+                .iter()
+                .map(|at| self.resources[self.objects[*at]].namespace);
+            let homes = BTreeSet::from_iter(homes.chain(gateway));
+            // The controller of an Ingress may be another than those that are rendered.
+            let is_located = gateway.is_some() && !controllers.is_empty();
+            End::Unplaced {
+                name,
+                outside: (!homes.contains(namespace)).then(|| namespace.into()),
+                within: homes
+                    .into_iter()
+                    .filter(|_| is_located)
+                    .map(Into::into)
+                    .collect(),
+            }
+        };
+        if route.group != catalog::GATEWAY_GROUP {
+            let name = match route.node.str_at(&["spec", "ingressClassName"]) {
+                Some(class) => eco_format!("the Ingress controller `{class}`"),
+                None => eco_format!("the {} proxy", route.kind),
+            };
+            return vec![proxy(name, None)];
+        }
+        let parents = items(route.node, &["spec", "parentRefs"])
+            .iter()
+            .filter_map(|parent| {
+                // A Service is the parent in a mesh.
+                let kind = Some(parent.str_at(&["kind"]).unwrap_or("Gateway"))
+                    .filter(|it| *it != "Service")?;
+                let (home, name) = (
+                    parent.str_at(&["namespace"]).unwrap_or(route.namespace),
+                    parent.str_at(&["name"])?,
+                );
+                Some(proxy(
+                    eco_format!("{kind} `{home}/{name}`"),
+                    (kind == "Gateway").then_some(home),
+                ))
+            });
+        parents.collect()
     }
 
     /// Returns the controllers that are installed together with the class of an Ingress, or else

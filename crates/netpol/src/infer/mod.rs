@@ -1,6 +1,7 @@
 //! Infers connections from manifests, for Flux repositories and for packages.
 
 mod certainty;
+mod flows;
 mod inbound;
 mod outbound;
 mod references;
@@ -22,6 +23,7 @@ use crate::generate::Direction;
 use crate::host::Hosts;
 use crate::network::{Connection, Network, Peer, Reason};
 use crate::service::{Port, Service};
+use crate::traffic::{Call, End, Flow, Purpose};
 use crate::unknown::{Cause, Doubt};
 use crate::workload::Workload;
 use roles::Roles;
@@ -117,6 +119,12 @@ pub struct Inference<'a> {
     scrapes: Range<usize>,
     literals: Vec<(usize, usize, Span)>,
     unpermitted: Vec<Connection>,
+    /// The category of the connections that are being added, and their unidentified clients.
+    activity: Option<(Purpose, Vec<End>)>,
+    /// Whether the result is [`crate::internal::Traffic`], from which no policy is generated.
+    is_traffic: bool,
+    flows: Vec<Flow>,
+    calls: Vec<Call>,
 }
 
 impl<'a> Inference<'a> {
@@ -185,6 +193,10 @@ impl<'a> Inference<'a> {
             scrapes: 0..0,
             literals: Vec::new(),
             unpermitted: Vec::new(),
+            activity: None,
+            is_traffic: false,
+            flows: Vec::new(),
+            calls: Vec::new(),
         }
     }
 
@@ -235,6 +247,7 @@ impl<'a> Inference<'a> {
         self.add_outbound();
         self.add_inbound();
         self.add_scraping();
+        self.activity = None;
         if finds_unknown_clients {
             self.add_references();
         }
@@ -345,6 +358,7 @@ impl<'a> Inference<'a> {
 
     fn connect(&mut self, from: Peer, to: Peer, ports: Vec<Port>, reason: &Reason) {
         if !self.is_exhausted() {
+            self.record_flow(&from, &to, &ports, reason);
             let reason = reason.clone();
             self.network.connect(Connection {
                 from,

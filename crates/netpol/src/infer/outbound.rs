@@ -12,12 +12,12 @@ use yaml::{Node, Span};
 
 use super::roles::{account, lists};
 use super::{Inference, Origin, anyone, contains_any, ends_with_any};
-use crate::address::service_addresses;
 use crate::generate::Direction;
 use crate::host::{Host, Hosts, hosts};
 use crate::network::{Peer, Reason};
 use crate::selector::{is_known, items};
 use crate::service::Port;
+use crate::traffic::{End, Purpose};
 use crate::unknown::Cause;
 
 /// The endings of the keys of a Secret that accompany an address, but contain none.
@@ -57,10 +57,12 @@ pub(super) fn stored_hosts(key: &str, value: &Node, is_encoded: bool) -> Hosts {
 
 impl<'a> Inference<'a> {
     pub(super) fn add_outbound(&mut self) {
+        self.activity = Some((Purpose::Address, Vec::new()));
         for at in 0..self.objects.len() {
             let mut client = Client {
                 inference: self,
                 at,
+                port: None,
             };
             match client.inference.pod(at) {
                 Some(pod) => client.scan_pod(pod),
@@ -85,6 +87,7 @@ impl<'a> Inference<'a> {
                 let mut client = Client {
                     inference: self,
                     at,
+                    port: None,
                 };
                 let span = client.inference.manifest_of(at).node.span;
                 client.add_resolvers(span);
@@ -95,11 +98,7 @@ impl<'a> Inference<'a> {
 
     /// Looks up a host as the pods of a namespace do.
     pub(super) fn resolve(&self, host: &Host, own: &str) -> Destination {
-        let address = service_addresses(&host.name).find(|it| it.domain != "clusterset.local");
-        let (name, namespace) = match address {
-            Some(address) => (address.name, address.namespace),
-            None => host.name.split_once('.').unwrap_or((&host.name, own)),
-        };
+        let (namespace, name, is_qualified) = host.service(own);
         if (name, namespace) == ("kubernetes", "default") {
             return Destination::ApiServer;
         }
@@ -108,8 +107,7 @@ impl<'a> Inference<'a> {
         let headless = || {
             let (service, within) = namespace.split_once('.').unwrap_or((namespace, own));
             let found = self.find("Service", within, service)?;
-            (self.services.get(&found)?.is_headless && address.is_none() && !is_short)
-                .then_some(found)
+            (self.services.get(&found)?.is_headless && !is_qualified && !is_short).then_some(found)
         };
         let Some(target) = self.find("Service", namespace, name).or_else(headless) else {
             let is_remote = match host.name.parse::<Ipv4Addr>() {
@@ -119,7 +117,7 @@ impl<'a> Inference<'a> {
                         && !matches!(host.name.as_str(), "localhost" | "true" | "false")
                 }
             };
-            return match (is_remote, is_short || address.is_some()) {
+            return match (is_remote, is_short || is_qualified) {
                 (false, _) => Destination::Local,
                 (true, true) => Destination::Unknown(Cause::Unresolved),
                 (true, false) => Destination::Unknown(Cause::ExternalHost),
@@ -137,18 +135,24 @@ impl<'a> Inference<'a> {
         {
             return Destination::Local;
         }
-        let default = match host.scheme.as_deref() {
-            Some("http") => Some(80),
-            Some("https") => Some(443),
-            _ => None,
-        };
-        Destination::Manifest(target, host.port.or(default.filter(has_port)))
+        Destination::Manifest(target, host.port.or(host.effective_port().filter(has_port)))
     }
 }
 
 struct Client<'c, 'a> {
     inference: &'c mut Inference<'a>,
     at: usize,
+    /// The port that another setting has for the next host.
+    port: Option<u16>,
+}
+
+/// Returns the value of `DB_PORT` for the key `DB_HOST`.
+fn port_beside<'a>(key: &str, lookup: impl Fn(&str) -> Option<&'a Node>) -> Option<u16> {
+    let stem = key
+        .strip_suffix("HOST")
+        .or(key.strip_suffix("HOSTNAME"))
+        .filter(|it| !it.is_empty())?;
+    lookup(&format!("{stem}PORT"))?.text()?.parse().ok()
 }
 
 impl<'a> Client<'_, 'a> {
@@ -161,6 +165,7 @@ impl<'a> Client<'_, 'a> {
         self.doubt(Cause::Operand, "is configured by its operator", object.span);
         if (self.inference.operands.get(&self.at)).is_some_and(|operand| operand.calls_api_server) {
             let reason = Reason::new("API server: the operator's pods need it", object.span);
+            self.record_api_access(&reason);
             self.inference.network.call_api_server(self.at, reason);
         }
         for (key, value) in super::references::settings(object) {
@@ -236,6 +241,15 @@ impl<'a> Client<'_, 'a> {
                 .get("value")
                 .filter(|_| !name.eq_ignore_ascii_case("no_proxy"))
             {
+                let port = |key: &str| {
+                    container
+                        .variables
+                        .iter()
+                        .find(|it| it.name == key)?
+                        .node
+                        .get("value")
+                };
+                self.port = port_beside(name, port);
                 self.scan(name, value);
             }
             if let Some(source) = &variable.source {
@@ -281,6 +295,12 @@ impl<'a> Client<'_, 'a> {
                     .iter()
                     .any(|it| ends_with_any(it, &LOGIN_KEYS))
         };
+        // Packages pass addresses through outputs, so there a template permits nothing.
+        if let Some(at) = found.filter(|_| self.inference.origin != Origin::Packages)
+            && producer.is_some_and(|it| !it.group.is_empty() && stored_values(it).next().is_some())
+        {
+            self.scan_stored(at, variable, &keys, is_login);
+        }
         let is_readable = match (found, producer) {
             (Some(at), Some(object)) if object.group.is_empty() => {
                 self.scan_stored(at, variable, &keys, is_login)
@@ -343,7 +363,9 @@ impl<'a> Client<'_, 'a> {
             let found =
                 Rc::clone(cached.or_insert_with(|| Rc::new(stored_hosts(name, value, is_encoded))));
             is_readable &= !(found.is_partial || is_secret && contains_any(name, &API_KEYS));
-            self.add_hosts(&found, is_secret, value.span);
+            let port = |key: &str| Some(stored_values(object).find(|it| it.key == key)?.value);
+            self.port = port_beside(key, port).filter(|_| !is_secret);
+            self.add_hosts(&found, is_secret, name, value);
         }
         is_readable
     }
@@ -357,10 +379,20 @@ impl<'a> Client<'_, 'a> {
                 value.span,
             );
         }
-        self.add_hosts(&found, false, value.span);
+        self.add_hosts(&found, false, key, value);
     }
 
-    fn add_hosts(&mut self, found: &Hosts, is_secret: bool, span: Span) {
+    fn add_hosts(&mut self, found: &Hosts, is_secret: bool, key: &str, value: &Node) {
+        // A generated policy errs on the side of allowing, and a finding on that of precision.
+        let port = self.port.take().filter(|_| self.inference.is_traffic);
+        if self.inference.is_traffic && contains_any(key, &super::flows::NOT_CALLED) {
+            return;
+        }
+        let completed = port.map(|port| found.with_port(port));
+        let found = completed.as_ref().unwrap_or(found);
+        let (client, span) = (self.inference.objects[self.at], value.span);
+        self.inference
+            .record_calls(client, self.namespace(), found, is_secret, key, value);
         if found.has_hint {
             let text = "has a setting that suggests an external host or a cloud service";
             self.doubt(Cause::PossibleHost, text, span);
@@ -421,6 +453,14 @@ impl<'a> Client<'_, 'a> {
         });
         if self.inference.roles.is_bound(self.at) {
             let reason = Reason::new("API server: the ServiceAccount has a role", span);
+            if pod
+                .spec
+                .get("automountServiceAccountToken")
+                .and_then(Node::as_bool)
+                != Some(false)
+            {
+                self.record_api_access(&reason);
+            }
             self.inference.network.call_api_server(self.at, reason);
             return self.doubt(Cause::Role, "may get addresses from the API server", span);
         }
@@ -444,6 +484,17 @@ impl<'a> Client<'_, 'a> {
                 span,
             );
         }
+    }
+
+    fn record_api_access(&mut self, reason: &Reason) {
+        let ports = vec![Port::tcp(443), Port::tcp(6443)];
+        self.inference.add_flow(
+            self.at,
+            End::ApiServer,
+            ports,
+            Purpose::ApiServer,
+            reason.clone(),
+        );
     }
 
     fn add_resolvers(&mut self, span: Span) {

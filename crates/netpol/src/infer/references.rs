@@ -29,7 +29,7 @@ const SERVICE_KEYS: [&str; 7] = [
 ];
 
 /// The API groups whose objects contain the manifests of others, which are read once rendered.
-const INSTALLERS: [&str; 2] = ["helm.toolkit.fluxcd.io", "kustomize.toolkit.fluxcd.io"];
+pub(super) const INSTALLERS: [&str; 2] = ["helm.toolkit.fluxcd.io", "kustomize.toolkit.fluxcd.io"];
 
 /// Returns the strings of an object that may contain a host, each with its innermost key.
 pub(super) fn settings(object: &Node) -> Vec<(&str, &Node)> {

@@ -9,6 +9,7 @@ use super::{Inference, anyone, describe};
 use crate::network::{Peer, Reason};
 use crate::selector::{is_known, is_runtime_label, items, matches};
 use crate::service::{Port, PortValue};
+use crate::traffic::Purpose;
 
 /// The API groups of monitors, each with the kind for Services and the kind for pods.
 const MONITORS: [(&str, &str, &str); 2] = [
@@ -60,6 +61,8 @@ impl Inference<'_> {
                 self.add_pod_monitor(monitor, &scrapers);
             }
         }
+        // Charts set these annotations whether or not anything reads them.
+        self.activity = None;
         let unidentified = [anyone(ANY_SCRAPER)];
         for at in Vec::from_iter(self.services.keys().copied()) {
             match annotated_port(self.manifests[at].node) {
@@ -73,9 +76,11 @@ impl Inference<'_> {
             }
         }
         for at in 0..self.objects.len() {
+            self.activity = None;
             if let Some((port, reason)) = self.pod(at).and_then(|it| annotated_port(&it.template)) {
                 self.scrape(&unidentified, at, port.map(Port::tcp), &reason);
             }
+            self.activity = Some((Purpose::Scrape, Vec::new()));
             let reason = Reason::new("its operator's monitor", self.manifest_of(at).node.span);
             for port in self
                 .operands
@@ -96,6 +101,10 @@ impl Inference<'_> {
         if found.is_empty() {
             return vec![anyone(ANY_SCRAPER)];
         }
+        // A general read-only role looks like that of an agent.
+        if self.is_traffic {
+            return found.into_iter().map(Peer::Workload).collect();
+        }
         // An agent only reads monitors, whereas an operator also writes them.
         found.extend(self.roles.holders(|rule| {
             lists(rule, "resources", |name| {
@@ -111,6 +120,7 @@ impl Inference<'_> {
 
     fn add_service_monitor(&mut self, monitor: Resource<'_>, scrapers: &[Peer]) {
         let selector = selector(monitor);
+        self.activity = Some((Purpose::Scrape, Vec::new()));
         let selected = self.services.iter().filter(|(at, service)| {
             watches(monitor, &service.namespace)
                 && matches_object(&selector, self.manifests[**at].node) != Some(false)
@@ -139,11 +149,15 @@ impl Inference<'_> {
         for at in 0..self.objects.len() {
             let workload = &self.network.workloads()[at];
             let may_be_added = |key: &str| workload.is_custom() || is_runtime_label(key);
-            if !watches(monitor, &workload.namespace)
-                || matches(&selector, &workload.labels, may_be_added) == Some(false)
-            {
+            if !watches(monitor, &workload.namespace) {
                 continue;
             }
+            let is_selected = matches(&selector, &workload.labels, may_be_added);
+            if is_selected == Some(false) {
+                continue;
+            }
+            // A generated policy allows a possible scrape, but its denial is no finding.
+            self.activity = is_selected.map(|_| (Purpose::Scrape, Vec::new()));
             for endpoint in items(monitor.node, &["spec", "podMetricsEndpoints"]) {
                 let port = (["port", "portNumber", "targetPort"].iter())
                     .find_map(|field| Port::read(endpoint, field));

@@ -2,7 +2,6 @@
 
 use ecow::eco_format;
 use link::{Deployed, Linked};
-use model::{ComponentKey, ComponentKind};
 use yaml::{Node, SourceMap, Step};
 
 use crate::facts::{self, Basis, Violation};
@@ -50,7 +49,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     // Templates print empty fields for the features that are off.
     let written = edited.filter(|it| {
         it.object.template.is_none()
-            && release(linked, *it).is_none()
+            && linked.release_of(*it).is_none()
             && !transition::is_crd(it.identity())
     });
     let releases = linked
@@ -81,19 +80,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
 }
 
-fn release(linked: &Linked<'_>, object: Deployed<'_>) -> Option<usize> {
-    let identity = Some(object.identity()).filter(|it| it.kind == "HelmRelease")?;
-    let key = ComponentKey {
-        kind: ComponentKind::HelmRelease,
-        namespace: identity.namespace.clone(),
-        name: identity.name.clone(),
-    };
-    linked.find(object.cluster(), &key)
-}
-
 /// Returns the effective values of a release, or any other object as a whole.
 fn content<'a>(linked: &'a Linked<'_>, object: Deployed<'a>) -> Option<&'a Node> {
-    match release(linked, object) {
+    match linked.release_of(object) {
         Some(at) => link::internal::values(linked, at),
         None => Some(&object.object.node),
     }
