@@ -160,3 +160,8 @@ pub fn confine(project: &Project, path: &Path) -> Result<(), Error> {
             .help("replace the link with a regular file")
     })
 }
+
+/// Returns the redacted connections that a change opens and closes, for each entrypoint.
+pub fn connections(analysis: &crate::Analysis) -> &[Vec<lint::internal::ConnectionChange>] {
+    &analysis.connections
+}

@@ -11,6 +11,7 @@ use transition::{Compared, Transition};
 use validation::Diagnostic;
 use yaml::SourceMap;
 
+use crate::connections::{self, Connections};
 use crate::counterparts::Counterparts;
 use crate::dependents::Dependents;
 use crate::{FindingBuilder, Sink, phrases};
@@ -29,6 +30,8 @@ pub struct Change<'a> {
     /// The problems of updates that the creation of the same objects does not have.
     pub(crate) diagnostics: Vec<Diagnostic>,
     pub(crate) counterparts: Counterparts<'a>,
+    /// The clusters whose connections may differ.
+    pub(crate) connections: Vec<Connections<'a>>,
     dependents: OnceLock<Dependents>,
 }
 
@@ -89,6 +92,7 @@ impl<'a> Change<'a> {
         });
         let is_off =
             crate::find(crate::internal::DATA_LOSS).is_none_or(|it| it.is_off(head.config));
+        let counterparts = Counterparts::new(base, head, transition);
         Change {
             deleted_namespaces: deleted_namespaces.collect(),
             losses: (!is_off).then(|| crate::removal::data::losses(compared, head.config)),
@@ -98,7 +102,8 @@ impl<'a> Change<'a> {
             transition,
             deleted: transition.deleted().collect(),
             diagnostics,
-            counterparts: Counterparts::new(base, head, transition),
+            connections: connections::compare(base, head, &counterparts),
+            counterparts,
             dependents: OnceLock::new(),
         }
     }

@@ -12,6 +12,8 @@ pub(crate) struct Counterparts<'a> {
     old: FxHashMap<ObjectId, ObjectId>,
     /// The objects of the head that are new or differ.
     pub edited: Vec<Deployed<'a>>,
+    /// The objects that only the base has.
+    pub removed: Vec<Deployed<'a>>,
     /// The clusters and namespaces with an added, edited or removed object.
     namespaces: FxHashSet<(&'a str, &'a str)>,
 }
@@ -38,18 +40,27 @@ impl<'a> Counterparts<'a> {
         let mut edited = Vec::from_iter(changed.chain(added).filter(|it| !it.object.is_skipped()));
         edited.sort_by_key(|it| (it.cluster(), it.identity(), &it.component.key));
         edited.dedup_by_key(|it| (it.cluster(), it.identity()));
-        let touched = edited.iter().copied().chain(removed);
+        let touched = edited.iter().copied().chain(removed.clone());
         Counterparts {
             base,
             old,
             namespaces: touched.map(|it| (it.cluster(), it.namespace())).collect(),
             edited,
+            removed: removed.collect(),
         }
     }
 
     /// Returns the version in the base of an object of the head.
     pub fn of(&self, object: Deployed<'_>) -> Option<Deployed<'a>> {
         self.base.deployed(*self.old.get(&object.id)?)
+    }
+
+    /// Whether an object of the head is new or differs.
+    pub fn is_edited(&self, object: Deployed<'_>) -> bool {
+        let key = (object.cluster(), object.identity());
+        self.edited
+            .binary_search_by_key(&key, |it| (it.cluster(), it.identity()))
+            .is_ok()
     }
 
     /// Whether the change touches anything that an object can refer to without a namespace.

@@ -1,6 +1,7 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
 pub use crate::comment::commented_rules;
+pub use crate::connections::{ConnectionChange, Shift, changes as connection_changes};
 pub use crate::deadlock::anchors as plan_anchors;
 pub use crate::fix::{
     Editors, Fixability, Proposal, complete_redacted as complete_fixes, proposals,

@@ -10,6 +10,7 @@ mod change;
 mod cluster;
 mod comment;
 mod compat;
+mod connections;
 mod container_contract;
 mod correction;
 mod counterparts;

@@ -13,6 +13,7 @@ use std::time::SystemTime;
 use baseline::{Baseline, Matching, Stale};
 use config::Date;
 use impact::Impact;
+use lint::internal::ConnectionChange;
 use lint::{Change, EntrypointResult, Finding, Notice, Selection, Severity};
 use model::internal::{Meaning, unfetched};
 use rayon::prelude::*;
@@ -66,6 +67,8 @@ pub struct Analysis {
     pub(crate) results: Vec<EntrypointResult>,
     pub(crate) notices: Vec<Notice>,
     pub(crate) impacts: Vec<Impact>,
+    /// Per entrypoint, the connections that the change opens and closes.
+    pub(crate) connections: Vec<Vec<ConnectionChange>>,
     /// The assumptions that the base revision does not make for the same entrypoint.
     pub(crate) new_assumptions: Vec<link::Assumption>,
     pub(crate) rules: Selection,
@@ -116,7 +119,7 @@ impl Snapshot {
         options: &AnalysisOptions,
         control: &Control,
     ) -> Analysis {
-        let (results, used): (Vec<_>, Vec<_>) = pool::install(|| {
+        let (results, (used, connections)): (Vec<_>, (Vec<_>, Vec<_>)) = pool::install(|| {
             graphs
                 .par_iter()
                 .enumerate()
@@ -141,6 +144,7 @@ impl Snapshot {
             results,
             notices,
             impacts: Vec::new(),
+            connections,
             new_assumptions: Vec::new(),
             rules: options.rules.clone(),
             has_suppressed: used
@@ -277,7 +281,7 @@ fn run_rules(
     base: Option<Base<'_>>,
     options: &AnalysisOptions,
     control: &Control,
-) -> (EntrypointResult, UsedSuppressions) {
+) -> (EntrypointResult, (UsedSuppressions, Vec<ConnectionChange>)) {
     let (linked, source_map) = (graph.linked(), graph.snapshot().source_map());
     let state = options.observations.cluster_state();
     let change = base.map(|(base, transition)| {
@@ -326,7 +330,8 @@ fn run_rules(
         ignores: outcome.used_ignores,
         comments: outcome.used_comments,
     };
-    (result, used)
+    let connections = change.as_ref().map(lint::internal::connection_changes);
+    (result, (used, connections.unwrap_or_default()))
 }
 
 pub(crate) fn today() -> Date {

@@ -298,6 +298,16 @@ impl Comparison {
             let redactor = self.base.redactor_beside(&self.head, compared.head);
             result.findings = redactor.findings(std::mem::take(&mut result.findings), source_map);
         }
+        for connection in analysis.connections.iter_mut().flatten() {
+            for port in &mut connection.ports {
+                *port = self.redact(port);
+            }
+            for name in &mut connection.ends {
+                *name = self
+                    .redact(&model::internal::without_placeholders(name))
+                    .into();
+            }
+        }
         analysis.group();
         review::place_findings(self, &mut analysis.results);
         let gaps = self.gaps(analysis.results()).into_iter();

@@ -22,6 +22,7 @@ mod check;
 mod checkouts;
 mod comment;
 mod common;
+mod connections;
 mod conventions;
 mod credentials;
 mod dependencies;

@@ -56,6 +56,7 @@ impl Review {
             ),
             checked: account.checked,
             changes,
+            connections: super::connections::combine(parts),
             existing_findings: strings(|part| &part.existing).len(),
             notices: [notices, strings(|part| &part.notices), account.notices].concat(),
             shard: None,

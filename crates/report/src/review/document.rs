@@ -6,6 +6,7 @@ use lint::Severity;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::connections::Connection;
 use super::{Part, Weight};
 use crate::resolved::Fix;
 
@@ -45,6 +46,9 @@ pub struct Review {
     pub(super) checked: Checked,
     /// The changed applications.
     pub(super) changes: Vec<Change>,
+    /// The inferred connections that open or close. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) connections: Vec<Connection>,
     /// The number of errors and warnings that the base has too.
     pub(super) existing_findings: usize,
     /// Remarks about the run itself.

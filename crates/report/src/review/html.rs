@@ -44,6 +44,7 @@ impl Review {
             );
             out += "</ul>\n</section>\n";
         }
+        out += &self.connection_diagram();
         for (change, row) in self.changes.iter().zip(self.rows(false)) {
             let has_fields = change.objects.iter().any(|object| !object.diff.is_empty());
             let is_open = has_fields && self.changes.len() <= MAX_OPEN;

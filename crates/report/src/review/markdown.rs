@@ -66,6 +66,10 @@ impl Review {
             };
         }
         out.extend(more(rows.len(), MAX_LISTED, "more change"));
+        out.extend(self.connections.first().map(|_| "\n"));
+        for (verb, line) in self.connection_lines(false) {
+            let _ = writeln!(out, "* **{verb}** {}", escape(&abridge(&line)));
+        }
         let mut remarks = Vec::from_iter((self.remarks().iter()).map(|it| escape(&abridge(it))));
         remarks.drain(..remarks.len().saturating_sub(MAX_LISTED));
         remarks.push(escape(&abridge(&self.provenance())));

@@ -6,6 +6,7 @@
 mod account;
 mod ci;
 mod combine;
+mod connections;
 mod document;
 mod html;
 mod junit;

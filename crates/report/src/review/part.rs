@@ -6,6 +6,7 @@ use model::RenderedEntrypoint;
 use serde::{Deserialize, Serialize};
 use yaml::SourceMap;
 
+use super::connections::Connection;
 use super::document::{Change, Item, Level, Line, Silenced, Unproven};
 use crate::MapPath;
 use crate::document::directory;
@@ -70,6 +71,8 @@ pub struct Part {
     #[serde(default)]
     pub(super) silenced: Vec<Silenced>,
     pub(super) changes: Vec<Change>,
+    #[serde(default)]
+    pub(super) connections: Vec<Connection>,
     /// The digests of the existing findings, which are equal in all entrypoints.
     pub(super) existing: Vec<String>,
     /// The objects whose data loss is accepted.

@@ -75,6 +75,12 @@ impl Review {
             }
             block.extend(more(rows.len(), "more change"));
             blocks.push(block);
+            let lines = self.connection_lines(options.verbose).into_iter();
+            blocks.push(
+                lines
+                    .map(|(verb, line)| format!("{BOLD}{verb:7}{BOLD:#}  {}\n", plain(&line)))
+                    .collect(),
+            );
             blocks.extend(options.verbose.then(|| self.fields()));
             blocks.push((self.remarks().iter().map(|line| plain(line) + "\n")).collect());
         }

@@ -246,6 +246,12 @@ impl Reviewer<'_> {
                 add(&reader, part, compared.head, finding);
             }
         }
+        for (part, connections) in parts
+            .iter_mut()
+            .zip(engine::internal::connections(analysis))
+        {
+            part.add_connections(connections);
+        }
         let (resumed, postponed) = (findings.complete().0.head(), findings.postponed());
         let resumed_reader = Reader::new(resumed.source_map(), &paths);
         for rendered in resumed.entrypoints() {

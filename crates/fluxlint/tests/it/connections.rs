@@ -1,0 +1,78 @@
+//! The connections in the summary of a review.
+
+use serde_json::{Value, json};
+
+use crate::common::{run_in, tree};
+
+const APPS: &str = "\
+apiVersion: v1
+kind: Pod
+metadata: {name: api, namespace: default, labels: {app: api}}
+spec: {containers: [{name: api, image: 'api:1'}]}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: web, namespace: default, labels: {app: web}}
+spec: {containers: [{name: web, image: 'web:1', args: ['http://api']}]}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: api, namespace: default}
+spec:
+  selector: {app: api}
+  ports: [{port: 80, targetPort: 8080}]
+";
+
+const DENY: &str = "\
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: deny, namespace: default}
+spec: {podSelector: {}}
+";
+
+/// Reviews the change from one ending of the manifests to another.
+fn review(old: &str, new: &str, format: &str) -> String {
+    let file = "clusters/main/apps.yaml";
+    let repo = tree(&[
+        (".fluxlint.yaml", "entrypoints: [clusters/main]\n"),
+        (file, &format!("{APPS}{old}")),
+    ]);
+    repo.commit();
+    repo.write(file, format!("{APPS}{new}"));
+    run_in(
+        &repo,
+        &["review", "--offline", "--base", "HEAD", "--format", format],
+    )
+    .1
+}
+
+#[test]
+fn a_policy_closes_a_connection_and_its_removal_opens_it() {
+    for (old, new, change) in [("", DENY, "closes"), (DENY, "", "opens")] {
+        let report: Value = serde_json::from_str(&review(old, new, "json")).unwrap();
+        let expected = json!([{
+            "change": change, "from": "Pod `default/web`", "to": "Pod `default/api`",
+            "ports": ["8080/TCP"], "entrypoints": ["clusters/main"],
+        }]);
+        assert_eq!(report["connections"], expected);
+    }
+}
+
+#[test]
+fn every_summary_shows_what_a_change_exposes() {
+    for (format, expected) in [
+        (
+            "text",
+            "exposes  external clients → Pod default/api on 8080/TCP",
+        ),
+        (
+            "markdown",
+            "* **exposes** external clients → Pod `default/api`",
+        ),
+        ("html", ">exposes 8080/TCP</text>"),
+    ] {
+        let report = review("", "  type: NodePort\n", format);
+        assert!(report.contains(expected), "{report}");
+    }
+}
