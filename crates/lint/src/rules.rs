@@ -75,6 +75,8 @@ rules! {
         "FL-D014" detached_storage,
         "FL-D015" partial_change,
         "FL-D016" empty_item,
+        "FL-D017" broken_address,
+        "FL-D019" wrong_endpoints,
     }
     graph: ORDINARY {
         "FL-G001" dangling_reference,

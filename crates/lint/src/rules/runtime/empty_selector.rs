@@ -9,7 +9,7 @@ use yaml::{Node, Span};
 
 use crate::correction::{Correction, Site, Witnesses};
 use crate::misspelt_name::context;
-use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+use crate::{Change, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-R016",
@@ -73,16 +73,7 @@ fn check_selector(
     sink: &mut Sink<'_>,
 ) {
     let (cluster, namespaces) = (object.cluster(), namespaces(linked, object));
-    let matches = |namespace: &&str| match target {
-        "Pod" => linked
-            .matching_pods(cluster, namespace, selector)
-            .next()
-            .is_some(),
-        _ => linked
-            .matching_services(cluster, namespace, selector)
-            .next()
-            .is_some(),
-    };
+    let matches = |namespace: &&str| selects(linked, cluster, namespace, selector, target);
     let is_open = |namespace: &&str| {
         namespace.is_empty()
             || linked.has_pod_manager(cluster, namespace)
@@ -93,7 +84,10 @@ fn check_selector(
     }
     let intended = (namespaces.iter())
         .find_map(|namespace| intended_label(linked, object, namespace, selector, target));
-    if intended.is_none() && namespaces.iter().any(is_open) {
+    let is_broken = sink
+        .change()
+        .is_some_and(|it| is_broken_by(it, linked, object, selector, target));
+    if intended.is_none() && !is_broken && namespaces.iter().any(is_open) {
         return;
     }
     let labels = describe(selector);
@@ -117,6 +111,7 @@ fn check_selector(
             .any(|namespace| linked.has_workloads(cluster, namespace))
     };
     let anticipates = intended.is_none()
+        && !is_broken
         && if object.identity().kind == "Service" {
             // A program or a person starts the pods of a namespace in which Git runs nothing.
             is_vacant(linked)
@@ -152,6 +147,70 @@ fn check_selector(
             span.filter(|span| *span != object.object.node.span),
         )
         .done();
+}
+
+fn selects(
+    linked: &Linked<'_>,
+    cluster: &str,
+    namespace: &str,
+    selector: &Node,
+    target: &str,
+) -> bool {
+    match target {
+        "Pod" => linked
+            .matching_pods(cluster, namespace, selector)
+            .next()
+            .is_some(),
+        _ => linked
+            .matching_services(cluster, namespace, selector)
+            .next()
+            .is_some(),
+    }
+}
+
+/// Whether the base shows what an empty selector is meant for: an object that it selected and that
+/// stays, or one beside it that it would select if it did not look in other namespaces.
+fn is_broken_by(
+    change: &Change<'_>,
+    linked: &Linked<'_>,
+    object: Deployed<'_>,
+    selector: &Node,
+    target: &str,
+) -> bool {
+    let cluster = object.cluster();
+    let Some(old) = change.counterparts.of(object) else {
+        return selects(linked, cluster, object.namespace(), selector, target);
+    };
+    let selector = match old.identity().kind.as_str() {
+        "Service" => service_selector(old),
+        _ => ["selector", "podSelector"]
+            .iter()
+            .find_map(|it| old.field(&["spec", it]))
+            .cloned(),
+    };
+    let Some(selector) = selector else {
+        return false;
+    };
+    let mut selected =
+        namespaces(change.base, old)
+            .into_iter()
+            .flat_map(|namespace| match target {
+                "Pod" => change.base.select_pods(cluster, namespace, &selector),
+                _ => change.base.select_services(cluster, namespace, &selector),
+            });
+    selected.any(|it| {
+        let (identity, is_edited) = (it.identity(), change.counterparts.is_edited(object));
+        let stays = linked
+            .find_object(
+                cluster,
+                &identity.group,
+                &identity.kind,
+                &identity.namespace,
+                &identity.name,
+            )
+            .is_some();
+        stays || !is_edited && old.identity().kind == "Service" && change.deleted.contains(&it.id)
+    })
 }
 
 /// Whether Git has the workload of a Service in another namespace, or in a file that nothing lists.
