@@ -76,7 +76,9 @@ rules! {
         "FL-D015" partial_change,
         "FL-D016" empty_item,
         "FL-D017" broken_address,
+        "FL-D018" denied_connection,
         "FL-D019" wrong_endpoints,
+        "FL-D020" empty_peer,
     }
     graph: ORDINARY {
         "FL-G001" dangling_reference,
