@@ -18,6 +18,7 @@ use crate::obstacles::{Failure, Omission};
 use crate::operands::Pods;
 use crate::path::{Path, Template};
 use crate::runtime::tables::Tables;
+use crate::selectors::SelectorRule;
 use crate::types::GroupKind;
 
 /// The only version of the format.
@@ -78,6 +79,8 @@ pub(crate) struct Entry {
     pub pod_templates: Many<Path>,
     #[serde(default)]
     pub strings: Vec<TypedString>,
+    #[serde(default)]
+    pub selects: Vec<SelectorRule>,
     pub cluster_scoped: Option<bool>,
     pub data: Option<bool>,
     #[serde(default)]
@@ -409,6 +412,7 @@ impl Entry {
                     .map(|it| it.groups.len() + it.kinds.len() + 1),
             )
             .chain([self.pod_templates.len()])
+            .chain(self.selects.iter().map(|it| it.field.len() + 1))
             .chain(self.strings.iter().map(|it| it.field.len()))
             .chain(self.pods.iter().map(|pods| pods.labels.len()))
             .chain(self.allows.iter().map(selection)))
@@ -423,6 +427,15 @@ impl Entry {
             conditions.extend([&creation.when, &creation.unless]);
             conditions.extend(creation.fails.iter().map(|it| &it.when));
             all.extend(creation.keys_from.iter().map(|it| (it, Use::Keys)));
+        }
+        for rule in &self.selects {
+            conditions.push(&rule.when);
+            all.extend(
+                rule.among
+                    .iter()
+                    .chain(&rule.matches)
+                    .map(|it| (it, Use::Failure)),
+            );
         }
         for rule in &self.strings {
             conditions.extend([&rule.when, &rule.unless]);

@@ -32,6 +32,7 @@ pub mod pods;
 mod preexisting;
 mod references;
 pub mod runtime;
+mod selectors;
 mod stored;
 mod types;
 
@@ -69,6 +70,7 @@ pub mod internal {
     pub use crate::platform::{Offer, Sought, Tier};
     pub use crate::preexisting::matches_pattern;
 
+    pub use crate::selectors::Selector;
     pub use crate::stored::{Stored, stored_values};
 
     use crate::pods::{self, PodReference};

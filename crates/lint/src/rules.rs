@@ -79,6 +79,7 @@ rules! {
         "FL-D018" denied_connection,
         "FL-D019" wrong_endpoints,
         "FL-D020" empty_peer,
+        "FL-D021" unselected_object,
     }
     graph: ORDINARY {
         "FL-G001" dangling_reference,
