@@ -90,9 +90,14 @@ impl Exports {
                 }
                 let search = Search {
                     world,
-                    exports: &exports,
+                    catalog: &exports.catalog,
+                    producers: &|resource| exports.producers(resource),
                 };
-                exports.installations = search.run(ranked, effects, values);
+                exports.installations = search.run(
+                    ranked,
+                    |at, object| effects[at][object].runs_controller,
+                    values,
+                );
                 for at in ranked.iter().copied() {
                     for (position, _) in summaries[at].applied() {
                         let created = effects[at][position].created.iter();

@@ -3,15 +3,13 @@
 use std::sync::{Arc, OnceLock};
 
 use catalog::SOURCE_GROUP;
-use catalog::internal::{Catalog, Controller, Coverage, Obstacle, Release};
-use ecow::{EcoString, eco_format};
+use catalog::internal::{Catalog, Controller, Coverage, Release};
+use ecow::EcoString;
 use model::{Component, Container, HelmReleaseSpec, Object, RenderedEntrypoint, Spec, State};
 use yaml::{Node, Span};
 
-use crate::build::effects::BuildEffects;
-use crate::build::exports::Exports;
 use crate::build::settings;
-use crate::types::{ClusterResourceRef, Hindrance, ProducedBy, ResourceRef};
+use crate::types::{ClusterResourceRef, Export, ProducedBy, ResourceRef};
 
 /// A container or unrendered release that runs a controller.
 #[derive(Clone, Debug)]
@@ -31,9 +29,9 @@ pub struct Installation {
     /// `self` in conditions.
     pub settings: Node,
     /// Whether something that cannot be read may change the settings.
-    is_uncertain: bool,
+    pub(crate) is_uncertain: bool,
     /// The result for each feature of the controller.
-    coverage: Vec<OnceLock<Coverage>>,
+    pub(crate) coverage: Vec<OnceLock<Coverage>>,
 }
 
 /// Whether a container of an object has the image of a controller.
@@ -51,23 +49,24 @@ fn image(container: Container<'_>) -> Option<(&str, &str, Span)> {
     Some((repository, tag, node.span))
 }
 
-/// The inputs of the search. `exports` must have all manifests.
+/// The inputs of the search. `producers` must know all manifests.
 pub(crate) struct Search<'a> {
     pub world: &'a RenderedEntrypoint,
-    pub exports: &'a Exports,
+    pub catalog: &'a Catalog,
+    pub producers: &'a dyn Fn(&ClusterResourceRef) -> Vec<&'a Export>,
 }
 
 impl<'a> Search<'a> {
     pub fn run(
         &self,
         ranked: &[usize],
-        effects: &[BuildEffects],
+        runs_controller: impl Fn(usize, usize) -> bool,
         values: &[Option<Node>],
     ) -> Vec<Installation> {
         let mut found = Vec::new();
         for &at in ranked {
             let objects = self.world.components[at].objects().iter();
-            for (object, _) in objects.zip(&*effects[at]).filter(|it| it.1.runs_controller) {
+            for (_, object) in objects.enumerate().filter(|it| runs_controller(at, it.0)) {
                 for container in Container::all(object) {
                     self.in_container(at, object, container, &mut found);
                 }
@@ -78,7 +77,7 @@ impl<'a> Search<'a> {
     }
 
     fn controllers(&self) -> impl Iterator<Item = (usize, &'a Controller)> {
-        self.exports.catalog.controllers().enumerate()
+        self.catalog.controllers().enumerate()
     }
 
     fn manifest(
@@ -92,9 +91,7 @@ impl<'a> Search<'a> {
             namespace: namespace.into(),
             name: name.into(),
         };
-        let exports = self
-            .exports
-            .producers(&ClusterResourceRef::new(cluster, item));
+        let exports = (self.producers)(&ClusterResourceRef::new(cluster, item));
         let export = exports.iter().find(|it| it.how == ProducedBy::Manifest)?;
         Some(&self.world.object(export.id()?)?.node)
     }
@@ -216,48 +213,5 @@ impl<'a> Search<'a> {
             }
             _ => Some((spec.chart.as_ref()?, None)),
         }
-    }
-}
-
-impl Exports {
-    /// Returns the first obstacle that applies to an object in a namespace.
-    pub(crate) fn hindrance(
-        &self,
-        obstacles: &[Obstacle],
-        cluster: &str,
-        namespace: &str,
-    ) -> Option<Hindrance> {
-        obstacles.iter().find_map(|obstacle| {
-            let mut found = Hindrance::from(obstacle);
-            if let Some(feature) = &obstacle.without {
-                let (installation, help) = self.lacking(feature, cluster, namespace)?;
-                found.controller = Some((installation.component, installation.span));
-                found.help = Some(match &obstacle.help {
-                    Some(own) => eco_format!("{own}, or {help}"),
-                    None => help.into(),
-                });
-            }
-            Some(found)
-        })
-    }
-
-    /// Returns an installation and the edit for it, if all certainly lack a feature.
-    fn lacking(&self, name: &str, cluster: &str, namespace: &str) -> Option<(&Installation, &str)> {
-        let mut first = None;
-        for installed in self.installations.iter().filter(|it| it.cluster == cluster) {
-            let controller = self.catalog.controllers().nth(installed.controller)?;
-            let mut features = controller.features.iter().zip(&installed.coverage);
-            let Some((feature, known)) = features.find(|it| it.0.name == name) else {
-                continue;
-            };
-            let release = installed.release.as_ref();
-            let evaluate =
-                || controller.coverage(feature, release, &installed.object, &installed.settings);
-            if installed.is_uncertain || known.get_or_init(evaluate).may_include(namespace) {
-                return None;
-            }
-            first.get_or_insert((installed, feature.help.as_str()));
-        }
-        first
     }
 }

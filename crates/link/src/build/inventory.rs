@@ -3,17 +3,46 @@
 use admission::{Match, match_labels};
 use catalog::runtime::{RUNTIME_POD_LABELS, SCALERS, Scaler};
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::workload::Pod;
 use model::ObjectId;
 use yaml::Node;
 
+use crate::build::kubelet::Refusal;
 use crate::build::linked::Linked;
 use crate::build::rbac::manages_pods;
+use crate::build::workloads::Workload;
 use crate::types::{
     ClusterResourceRef, Deployed, NameKey, NamespaceIndex, Need, ProducedBy, ResourceRef,
     core_object, is_literal, object_id, resource,
 };
 
 impl<'a> Linked<'a> {
+    fn workloads_of(&self, id: ObjectId) -> impl Iterator<Item = &Workload> {
+        let build = self.workloads.get(id.component().index());
+        build
+            .into_iter()
+            .flat_map(move |it| it.of_object(id.index()))
+    }
+
+    /// Iterates over the pods of an object.
+    #[doc(hidden)]
+    pub fn pods(&self, id: ObjectId) -> impl Iterator<Item = &Pod> {
+        self.workloads_of(id).map(|it| &it.pod)
+    }
+
+    /// Iterates over the objects with a pod template, including custom resources.
+    #[doc(hidden)]
+    pub fn pod_owners(&self) -> impl Iterator<Item = Deployed<'a>> {
+        let namespaces = self.inventory.clusters.values().flat_map(|it| it.values());
+        namespaces.flat_map(|index| self.all_deployed(&index.workloads.all))
+    }
+
+    /// Iterates over the reasons why the kubelet does not start the pods of an object.
+    #[doc(hidden)]
+    pub fn refusals(&self, id: ObjectId) -> impl Iterator<Item = &Refusal> {
+        self.workloads_of(id).flat_map(|it| &it.refusals)
+    }
+
     /// Looks up an object with its component.
     pub fn deployed(&self, id: ObjectId) -> Option<Deployed<'a>> {
         Some(Deployed {

@@ -18,6 +18,7 @@ pub(crate) mod exact_provider;
 pub(crate) mod explain;
 pub(crate) mod exports;
 pub(crate) mod fail_fast;
+mod hindrances;
 pub(crate) mod hook_order;
 pub(crate) mod imports;
 pub(crate) mod installations;

@@ -4,12 +4,10 @@ use std::sync::Arc;
 
 use catalog::internal::Catalog;
 use kubeapi::internal::workload::Pod;
-use model::ObjectId;
 use model::internal::Summary;
 
 use crate::build::kubelet::{self, Refusal};
-use crate::build::linked::Linked;
-use crate::types::{Deployed, resource};
+use crate::types::resource;
 
 /// One pod template of a build.
 pub(crate) struct Workload {
@@ -50,33 +48,5 @@ impl Workloads {
         self.0[first..]
             .iter()
             .take_while(move |it| it.object == object)
-    }
-}
-
-impl<'a> Linked<'a> {
-    fn workloads_of(&self, id: ObjectId) -> impl Iterator<Item = &Workload> {
-        let build = self.workloads.get(id.component().index());
-        build
-            .into_iter()
-            .flat_map(move |it| it.of_object(id.index()))
-    }
-
-    /// Iterates over the pods of an object.
-    #[doc(hidden)]
-    pub fn pods(&self, id: ObjectId) -> impl Iterator<Item = &Pod> {
-        self.workloads_of(id).map(|it| &it.pod)
-    }
-
-    /// Iterates over the objects with a pod template, including custom resources.
-    #[doc(hidden)]
-    pub fn pod_owners(&self) -> impl Iterator<Item = Deployed<'a>> {
-        let namespaces = self.inventory.clusters.values().flat_map(|it| it.values());
-        namespaces.flat_map(|index| self.all_deployed(&index.workloads.all))
-    }
-
-    /// Iterates over the reasons why the kubelet does not start the pods of an object.
-    #[doc(hidden)]
-    pub fn refusals(&self, id: ObjectId) -> impl Iterator<Item = &Refusal> {
-        self.workloads_of(id).flat_map(|it| &it.refusals)
     }
 }

@@ -30,7 +30,7 @@ impl<'a> Linked<'a> {
         finish: fn(Inference<'_>) -> Inferred,
     ) -> InferredNetwork<'a> {
         let objects = self.objects_in("");
-        let manifests = objects.iter().map(|object| self.manifest(*object));
+        let manifests = objects.iter().map(|object| self.network_manifest(*object));
         let manifests: Vec<_> = manifests.collect();
         let unrendered: Vec<_> = (self.world.components.iter().zip(&self.is_incomplete))
             .filter(|(component, is_incomplete)| **is_incomplete || !component.cluster.is_empty())
@@ -82,7 +82,7 @@ impl<'a> Linked<'a> {
         objects
     }
 
-    pub(crate) fn manifest(&self, object: Deployed<'a>) -> Manifest<'_> {
+    pub(crate) fn network_manifest(&self, object: Deployed<'a>) -> Manifest<'_> {
         Manifest {
             node: &object.object.node,
             pod: self.pods(object.id).next(),

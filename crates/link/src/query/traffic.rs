@@ -28,7 +28,7 @@ impl<'a> ClusterTraffic<'a> {
                 || it.identity().kind != "Secret"
                     && !it.object.hook().is_some_and(|it| it.starts_with("test"))
         });
-        let manifests = Vec::from_iter(objects.iter().map(|it| linked.manifest(*it)));
+        let manifests = Vec::from_iter(objects.iter().map(|it| linked.network_manifest(*it)));
         let origin = Origin::Flux {
             has_unknown_pods: true,
         };
