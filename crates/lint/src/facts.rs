@@ -61,6 +61,8 @@ pub(crate) struct Violation {
     notes: Vec<(EcoString, Span)>,
     /// A note that quotes parts of the value.
     quote: Option<EcoString>,
+    /// Whether it is false in the base too, where it may not have been reported.
+    is_existing: bool,
     help: EcoString,
     correction: Option<Correction>,
 }
@@ -72,6 +74,7 @@ impl Violation {
             value: value.clone(),
             word: value.text().cloned().unwrap_or_default(),
             cause: None,
+            is_existing: false,
             quote: None,
             offset: None,
             message,
@@ -255,6 +258,9 @@ fn check_object<'a>(
         let before = base
             .as_ref()
             .map_or(Before::Unknown, |it| it.state(&key, &violation));
+        violation.is_existing = base
+            .as_ref()
+            .is_some_and(|it| it.failed.contains(key.as_str()));
         if violation.basis.is_reported(before)
             && keys.insert(key.clone())
             && values.insert((violation.value.span, violation.word.clone()))
@@ -348,7 +354,9 @@ pub(crate) fn report(sink: &mut Sink<'_>, object: Deployed<'_>, key: &str, viola
         .details(violation.quote.filter(|_| is_open))
         .help(violation.help)
         .correct(violation.correction, is_written.then_some(value.span));
-    finding.shared.status = is_new.then_some(Status::New);
+    finding.shared.status = is_new
+        .then_some(Status::New)
+        .or(violation.is_existing.then_some(Status::Existing));
     for (note, span) in violation.notes {
         finding = finding.detail_at(note, span);
     }

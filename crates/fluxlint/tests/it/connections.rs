@@ -76,3 +76,33 @@ fn every_summary_shows_what_a_change_exposes() {
         assert!(report.contains(expected), "{report}");
     }
 }
+
+#[test]
+fn an_unknown_label_does_not_make_a_policy_safe() {
+    let kustomization = "\
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: apps, namespace: flux-system}
+spec:
+  interval: 1h
+  prune: true
+  path: ./apps
+  sourceRef: {kind: GitRepository, name: flux-system}
+  postBuild: {substituteFrom: [{kind: Secret, name: settings}]}
+";
+    let config = "entrypoints: [clusters/main]\n\
+                  externals: {secrets: [{namespace: flux-system, name: settings}]}\n";
+    let repo = tree(&[
+        (".fluxlint.yaml", config),
+        ("clusters/main/apps.yaml", kustomization),
+        ("apps/all.yaml", APPS),
+    ]);
+    repo.commit();
+    let policy = DENY.replace("{}", "{matchLabels: {app: '${SERVER}'}}");
+    repo.write("apps/all.yaml", format!("{APPS}{policy}"));
+    let (_, report, _) = run_in(&repo, &["review", "--offline", "--base", "HEAD"]);
+    assert!(
+        report.contains("an unknown value in NetworkPolicy `default/deny`"),
+        "{report}"
+    );
+}

@@ -5,7 +5,9 @@ use link::internal::ClusterTraffic;
 use link::{Deployed, Linked};
 use netpol::internal::{Access, Blocker, End, Flow, Purpose};
 use yaml::internal::{Edit, Operation};
+use yaml::{Node, Step};
 
+use crate::connections::Connections;
 use crate::facts::{Basis, Before};
 use crate::fix::Proposal;
 use crate::premise::Premise;
@@ -26,6 +28,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let Some(change) = sink.change() else { return };
     for cluster in &change.connections {
         let head = &cluster.head;
+        report_undecided(change, cluster, sink);
         for (flow, access) in head.traffic.flows.iter().zip(&head.access) {
             let basis = if flow.purpose == Purpose::External {
                 Basis::Guessed
@@ -47,6 +50,50 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             }
         }
     }
+}
+
+/// Reports each edited policy whose unknown labels or ports decide on a connection of the base.
+/// Encrypting a value must not make a denial pass.
+fn report_undecided(change: &Change<'_>, cluster: &Connections<'_>, sink: &mut Sink<'_>) {
+    let (head, mut seen) = (&cluster.head, rustc_hash::FxHashSet::default());
+    for (flow, access) in head.traffic.flows.iter().zip(&head.access) {
+        if !matches!(access, Access::Unknown) || cluster.before(flow) != Before::Held {
+            continue;
+        }
+        for end in [&flow.from, &flow.to] {
+            let End::Workload(workload) = end else {
+                continue;
+            };
+            for (at, _) in head.policies.of_workload(*workload) {
+                let policy = head.objects[at];
+                if seen.insert(at)
+                    && change.counterparts.is_edited(policy)
+                    && let Some(value) = unknown_value(&policy.object.node)
+                {
+                    let ([from, to, _], name) = (
+                        head.traffic.describe(flow),
+                        phrases::object(policy.identity()),
+                    );
+                    sink.report_object(policy, eco_format!("an unknown value in {name} decides whether {from} still reaches {to}"))
+                        .at(value.span)
+                        .help("check the rule against the real value, or keep labels and ports out of Secrets")
+                        .done();
+                }
+            }
+        }
+    }
+}
+
+/// Returns a label or port in the rules of a policy that Git does not show.
+fn unknown_value(policy: &Node) -> Option<&Node> {
+    let mut found = None;
+    policy.each_scalar(&mut |path, value| {
+        let selects = path
+            .iter()
+            .any(|it| matches!(it, Step::Key("matchLabels" | "matchExpressions" | "ports")));
+        found = found.or((selects && value.unknown).then_some(value));
+    });
+    found
 }
 
 /// Returns the policy to name: one that the change edits, or else one with rules of its own.
