@@ -21,6 +21,9 @@ pub struct VariableScope {
     /// The uses of other variables, with or without a default.
     #[doc(hidden)]
     pub undefined: Vec<VariableUse>,
+    /// The uses of empty variables that get a default in every expression.
+    #[doc(hidden)]
+    pub defaulted: Vec<VariableUse>,
 }
 
 /// An expression that names a variable.

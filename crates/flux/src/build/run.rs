@@ -465,6 +465,7 @@ impl Builder<'_> {
             sources: request.documents.sources(),
         };
         let (mut size, mut scope) = (0, variables.scope());
+        let mut empty = std::collections::BTreeSet::new();
         self.check_ids(nodes, |run, node| {
             if size > MAX_SUBSTITUTED_MIB << 20 {
                 return;
@@ -477,8 +478,11 @@ impl Builder<'_> {
             size += result.node.size();
             scope.resolved.extend(result.uses.resolved);
             scope.undefined.extend(result.uses.undefined);
+            scope.defaulted.extend(result.uses.defaulted);
+            empty.extend(result.uses.empty);
             *node = result.node;
         })?;
+        scope.defaulted.retain(|it| !empty.contains(&it.name));
         self.usage.variables = Some(scope.into());
         if size <= MAX_SUBSTITUTED_MIB << 20 {
             return Ok(());

@@ -17,6 +17,9 @@ use crate::envsubst::Expansion;
 pub(crate) struct Uses {
     pub(crate) resolved: BTreeSet<EcoString>,
     pub(crate) undefined: Vec<VariableUse>,
+    pub(crate) defaulted: Vec<VariableUse>,
+    /// The variables whose empty value an expression keeps.
+    pub(crate) empty: BTreeSet<EcoString>,
 }
 
 impl Substitution<'_> {
@@ -37,10 +40,21 @@ impl Substitution<'_> {
                 let mut words = (rest.trim_start_matches('#'))
                     .split(|c: char| c != '_' && !c.is_ascii_alphanumeric());
                 let name = words.next().unwrap_or_default();
-                if self.variables.defines(name) {
+                let list = if self.variables.defines(name) {
                     uses.resolved.insert(name.into());
-                } else if uses.undefined.len() < MAX_UNDEFINED {
-                    uses.undefined.push(VariableUse {
+                    if piece.output.is_empty() || expression.ends_with("\"\"}") {
+                        uses.empty.insert(name.into());
+                        continue;
+                    }
+                    if !self.falls_back(name, expression) {
+                        continue;
+                    }
+                    &mut uses.defaulted
+                } else {
+                    &mut uses.undefined
+                };
+                if list.len() < MAX_LOCATED {
+                    list.push(VariableUse {
                         name: name.into(),
                         object: identity.clone(),
                         span: spans.expression(&piece.input),
@@ -50,7 +64,20 @@ impl Substitution<'_> {
         }
         uses
     }
+
+    /// Whether an expression replaces the empty value of a variable with its default.
+    fn falls_back(&self, name: &str, expression: &str) -> bool {
+        let rest = expression
+            .strip_prefix("${")
+            .and_then(|it| it.strip_prefix(name));
+        rest.is_some_and(|rest| [":-", ":=", "="].iter().any(|it| rest.starts_with(it)))
+            && !self.variables.is_secret(name)
+            && self
+                .variables
+                .look_up(name, true)
+                .is_some_and(|it| it.text.is_empty())
+    }
 }
 
-/// The maximum number of undefined uses per object. Locating one reads its whole string.
-const MAX_UNDEFINED: usize = 100;
+/// The maximum number of located uses of each sort per object. Locating one reads its whole string.
+const MAX_LOCATED: usize = 100;

@@ -209,6 +209,7 @@ codec_default!(CapabilityReads {
 });
 codec_struct!(VariableUse { name, object, span });
 codec_default!(VariableScope {
+    defaulted,
     values,
     is_open,
     resolved,

@@ -19,6 +19,7 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     report_hidden_variables(linked, sink);
+    report_empty_variables(linked, sink);
     let mut seen = rustc_hash::FxHashSet::default();
     for edited @ (_, name, edit) in &values::edits(linked, sink) {
         let EditEffect::Overridden(winner) = edit.effect else {
@@ -99,6 +100,50 @@ fn report_hidden_variables(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 .help("change the value there, or remove it there")
                 .done();
             }
+        }
+    }
+}
+
+/// Reports the empty substitution variables that a change puts to use, and that a default replaces.
+fn report_empty_variables(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let Some(change) = sink.change() else { return };
+    let base = change.base.world;
+    for (id, scope) in linked
+        .world
+        .variables
+        .iter()
+        .filter(|it| !it.1.defaulted.is_empty())
+    {
+        let component = &linked.world.components[id.index()];
+        let mut earlier = base
+            .variables
+            .iter()
+            .map(|(id, it)| (&base.components[id.index()], it));
+        let Some((_, old_scope)) =
+            earlier.find(|(it, _)| (&it.home, &it.key) == (&component.home, &component.key))
+        else {
+            continue;
+        };
+        let mut seen = rustc_hash::FxHashSet::default();
+        for used in scope.defaulted.iter().filter(|it| seen.insert(&it.name)) {
+            let definition = component.field(&["spec", "postBuild", "substitute", &used.name]);
+            // A new expression may rely on its default where a shared ConfigMap leaves the value empty.
+            let is_explicit = definition.is_some() || !old_scope.values.contains_key(&used.name);
+            if !is_explicit || old_scope.resolved.contains(&used.name) {
+                continue;
+            }
+            let message = eco_format!(
+                "the empty value of `{}` has no effect on {}",
+                used.name,
+                phrases::object(&used.object)
+            );
+            sink.report([id.index()], message)
+                .key(linked.name(id.index()))
+                .key(&used.name)
+                .at(definition.map_or(used.span, |it| it.span))
+                .detail_at("Flux uses the default for an empty variable too", used.span)
+                .help("remove the default from the expression, or patch the field")
+                .done();
         }
     }
 }
