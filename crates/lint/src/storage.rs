@@ -41,6 +41,38 @@ pub(crate) fn claim_spec<'a>(
     }
 }
 
+/// Whether a claim is provisioned empty, and every pod in Git attaches it read-only.
+pub(crate) fn stays_empty(linked: &Linked<'_>, workload: Deployed<'_>, name: &Node) -> bool {
+    let Some(claim) = find_claim(linked, workload, name) else {
+        return false;
+    };
+    let class = claim.string(&["spec", "storageClassName"]);
+    let has_source = ["dataSource", "dataSourceRef", "selector", "volumeName"]
+        .iter()
+        .any(|it| claim.field(&["spec", it]).is_some());
+    let mut volumes = linked.objects_of_kind("", "PersistentVolume");
+    if has_source
+        || linked.may_have_unrendered_workloads(workload.cluster(), workload.namespace())
+        || class == Some("")
+        || volumes.any(|it| it.string(&["spec", "storageClassName"]) == class)
+    {
+        return false;
+    }
+    let all = Node::null();
+    let workloads = linked.matching_pods(workload.cluster(), workload.namespace(), &all);
+    let volumes = workloads
+        .flat_map(|it| linked.pods(it.id))
+        .flat_map(|it| &it.volumes);
+    volumes
+        .filter(|it| it.claim().and_then(Node::text) == name.text())
+        .all(|it| {
+            it.node
+                .path(&["persistentVolumeClaim", "readOnly"])
+                .and_then(Node::as_bool)
+                == Some(true)
+        })
+}
+
 /// Iterates over the claims that a second pod may not get, each with its `claimName` and access mode.
 pub(crate) fn exclusive_claims<'a>(
     linked: &'a Linked<'a>,

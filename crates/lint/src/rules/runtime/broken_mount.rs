@@ -42,6 +42,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 check_runtime_paths(&it, facts);
                 if facts.is_compared {
                     check_named_files(&it, facts);
+                    check_read_only_claims(linked, &it, facts);
                 }
             }
         },
@@ -306,6 +307,30 @@ fn check_mount_point(it: &LinkedContainer<'_>, mount: &Mount, facts: &mut Facts)
             .note(eco_format!("the container cannot start (\"{symptom}\")"))
             .help("use a directory of its own, mount each file with `subPath`, or combine the sources in a `projected` volume")
     });
+}
+
+/// Checks that the kubelet can create each `subPath` of a claim.
+fn check_read_only_claims(linked: &Linked<'_>, it: &LinkedContainer<'_>, facts: &mut Facts) {
+    for mount in &it.container.mounts {
+        let path = mount.sub_path().or(mount.node.get("subPathExpr"));
+        let Some((path, volume)) = path.zip(it.pod.volume(mount)) else {
+            continue;
+        };
+        let Some(claim) = volume.claim() else {
+            continue;
+        };
+        let flag = volume
+            .node
+            .path(&["persistentVolumeClaim", "readOnly"])
+            .filter(|it| it.as_bool() == Some(true));
+        let fails = flag.is_some() && storage::stays_empty(linked, it.owner, claim);
+        facts.require(&[&it.container.name, "readOnly", &mount.volume], !fails, || {
+            let message = eco_format!("{} mounts a subdirectory of the read-only volume `{}`, which no pod writes", describe(it), mount.volume);
+            Violation::new(Basis::Inferred, path, message)
+                .note_at("unless the directory exists already, the container cannot start (\"failed to create subPath directory\")", flag.unwrap_or(claim).span)
+                .help("move `readOnly` from the volume to the mount")
+        });
+    }
 }
 
 fn check_volume_modes<'a>(linked: &Linked<'a>, it: &LinkedContainer<'a>, facts: &mut Facts) {
