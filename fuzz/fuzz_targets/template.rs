@@ -7,6 +7,7 @@ use helm::Compiled;
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|text: &[u8]| {
+    let _ = gotmpl::internal::inputs(&String::from_utf8_lossy(text));
     let sources = BTreeMap::from([("chart/templates/any.yaml".to_owned(), text.to_vec())]);
     if let Err(error) = Compiled::of_texts(&sources) {
         let _ = error.to_string();

@@ -124,3 +124,16 @@ preexisting:
 installs:
   - {projects: flux-operator, groups: fluxcd.controlplane.io}
 addsKeys: [fluxcd.controlplane.io/copyFrom, fluxcd.controlplane.io/convertKubeConfigFrom]
+
+controllers:
+  - name: image-automation-controller
+    images: fluxcd/image-automation-controller
+    # internal/source/source.go. For `v1`, the version is certain without the controller; see templates.yaml.
+    refuses:
+      - name: outdated
+        kind: image.toolkit.fluxcd.io/ImageUpdateAutomation
+        field: spec.git.commit.messageTemplate
+        when: "!object.apiVersion.endsWith('/v1') && self.matches('[{][{]([^}*]*[ ($])?[.](Updated|Changed[.]ImageResult)[^[:word:]]')"
+        versions: ">=1.0"
+        effect: "`.Updated` and `.Changed.ImageResult` are removed, so the automation stalls at the next update"
+        help: use `.Changed.Changes`, whose items have `OldValue` and `NewValue`

@@ -11,6 +11,7 @@ use crate::catalog::Catalog;
 use crate::expression::{Expression, Scope, Use};
 use crate::features::Feature;
 use crate::format::{Group, KindName};
+use crate::refusals::Refusal;
 
 /// A controller, its features, and what its releases require of one API group.
 #[derive(Debug, Deserialize)]
@@ -20,6 +21,8 @@ pub struct Controller {
     pub name: String,
     /// The ConfigMap in its namespace that conditions can read.
     pub config_map: Option<String>,
+    /// The flag that names that ConfigMap instead, as `namespace/name`.
+    pub config_map_flag: Option<String>,
     #[serde(default)]
     images: Many<String>,
     #[serde(default)]
@@ -35,6 +38,10 @@ pub struct Controller {
     /// What it does only with certain settings.
     #[serde(default)]
     pub features: Vec<Feature>,
+    /// The values that it refuses.
+    #[serde(default)]
+    pub refuses: Vec<Refusal>,
+    pub(crate) serves: Option<Expression>,
     pub(crate) unknown: Option<Expression>,
     group: Option<Group>,
     when: Option<Expression>,
@@ -205,11 +212,16 @@ impl Controller {
         let mut conditions = vec![&self.when, &self.unknown];
         conditions.extend(self.releases.iter().map(|it| &it.when));
         conditions.extend(self.features.iter().map(|it| &it.when));
-        let conditions = conditions.into_iter().flatten();
+        conditions.extend(self.refuses.iter().map(|it| &it.allowed_by));
+        let conditions = conditions
+            .into_iter()
+            .flatten()
+            .chain(self.refuses.iter().map(|it| &it.when));
         let lists = self.features.iter().flat_map(|it| &it.namespaces);
         conditions
             .map(|it| (it, Use::Condition))
             .chain(lists.map(|it| (it, Use::Keys)))
+            .chain(self.serves.iter().map(|it| (it, Use::Failure)))
             .collect()
     }
 

@@ -52,7 +52,41 @@ pub(crate) struct TypedString {
     pub unless: Option<Expression>,
 }
 
+/// An item of an entry's `goTemplates`.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct GoTemplate {
+    pub(crate) field: Many<Path>,
+    pub(crate) when: Option<Expression>,
+    /// The predefined variables, without `$`.
+    #[serde(default)]
+    pub variables: Many<String>,
+    /// The paths of its data, such as `.A.B`. Without any, the data is unknown.
+    #[serde(default)]
+    pub data: Many<String>,
+    /// The symptom of a broken template in a cluster.
+    pub effect: String,
+}
+
 impl Catalog {
+    /// Returns the strings of an object that its controller executes as Go templates.
+    pub fn go_templates<'a>(&'a self, object: Resource<'a>) -> Vec<(&'a GoTemplate, &'a Node)> {
+        let mut found = Vec::new();
+        for entry in self.entries(object, false, |entry| !entry.go_templates.is_empty()) {
+            for rule in &entry.go_templates {
+                if applies(&rule.when, &None, Scope::of(object)) == Some(true) {
+                    let values = select(&rule.field, object).into_iter();
+                    found.extend(
+                        values
+                            .filter(|_| entry.spend(RESULT))
+                            .map(|it| (rule, it.node)),
+                    );
+                }
+            }
+        }
+        found
+    }
+
     /// Returns the complete PodTemplateSpecs of a custom resource.
     pub fn pod_templates<'a>(&self, object: Resource<'a>) -> Vec<&'a Node> {
         let mut found: Vec<&Node> = Vec::new();

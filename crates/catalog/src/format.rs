@@ -13,7 +13,7 @@ use serde::de::{self, Deserializer, MapAccess, Visitor};
 use crate::budget::Budget;
 use crate::controllers::Controller;
 use crate::data_loss::DestructiveValue;
-use crate::embedded::TypedString;
+use crate::embedded::{GoTemplate, TypedString};
 use crate::expression::{Expression, Use};
 use crate::obstacles::{Failure, Omission};
 use crate::operands::Pods;
@@ -83,6 +83,8 @@ pub(crate) struct Entry {
     pub pod_templates: Many<Path>,
     #[serde(default)]
     pub strings: Vec<TypedString>,
+    #[serde(default)]
+    pub go_templates: Vec<GoTemplate>,
     #[serde(default)]
     pub selects: Vec<SelectorRule>,
     pub cluster_scoped: Option<bool>,
@@ -421,6 +423,7 @@ impl Entry {
             .chain([self.pod_templates.len()])
             .chain(self.destroys.iter().map(|it| it.field.len() + 1))
             .chain(self.selects.iter().map(|it| it.field.len() + 1))
+            .chain(self.go_templates.iter().map(|it| it.field.len()))
             .chain(self.strings.iter().map(|it| it.field.len()))
             .chain(self.pods.iter().map(|pods| pods.labels.len()))
             .chain(self.allows.iter().map(selection)))
@@ -446,6 +449,7 @@ impl Entry {
                     .map(|it| (it, Use::Failure)),
             );
         }
+        conditions.extend(self.go_templates.iter().map(|it| &it.when));
         for rule in &self.strings {
             conditions.extend([&rule.when, &rule.unless]);
         }

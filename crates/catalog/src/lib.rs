@@ -33,6 +33,7 @@ pub mod pods;
 mod preexisting;
 mod programs;
 mod references;
+mod refusals;
 pub mod runtime;
 mod selectors;
 mod stored;
@@ -64,7 +65,7 @@ pub mod internal {
     pub use crate::catalog::Catalog;
     pub use crate::controllers::{Controller, Demand, Release, RequiredApi};
     pub use crate::data_loss::Destruction;
-    pub use crate::embedded::Syntax;
+    pub use crate::embedded::{GoTemplate, Syntax};
     pub use crate::features::{Coverage, Feature};
     pub use crate::installers::{Defined, contains_words};
     pub use crate::links::{Link, Strength, Target};
@@ -74,6 +75,7 @@ pub mod internal {
     pub use crate::platform::{Offer, Sought, Tier};
     pub use crate::preexisting::matches_pattern;
     pub use crate::programs::VersionConflict;
+    pub use crate::refusals::Refusal;
     pub use crate::selectors::Selector;
     pub use crate::stored::{Stored, stored_values};
     pub use crate::versions::{Size, numbers as version_numbers, split_image};

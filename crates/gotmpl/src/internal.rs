@@ -1,5 +1,6 @@
 //! Items for the other crates of fluxlint. They are not part of the supported API.
 
+pub use crate::inputs::inputs;
 pub use crate::record::{Execution, Keys, Label, Piece, Record, UNLABELLED, record};
 pub use crate::template::Body;
 use crate::value::{List, Map, Str, Type, Value};

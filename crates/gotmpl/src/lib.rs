@@ -38,6 +38,7 @@ mod builtin;
 mod error;
 mod exec;
 pub mod fmt;
+mod inputs;
 #[doc(hidden)]
 pub mod internal;
 mod parse;

@@ -169,7 +169,7 @@ impl Templates {
     /// definition replaces an earlier one.
     pub fn parse(&mut self, name: &str, source: impl AsRef<[u8]>) -> Result<(), Error> {
         let settings = Settings {
-            functions: &self.functions,
+            functions: Some(&self.functions),
             left: &self.left,
             right: &self.right,
         };

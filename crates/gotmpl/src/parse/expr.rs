@@ -250,7 +250,8 @@ impl<'t> Parser<'t> {
     }
 
     fn function(&mut self, name: &'t [u8]) -> Result<Node, ParseError> {
-        let callee = match self.settings.functions.find(name) {
+        let functions = self.settings.functions;
+        let callee = match functions.map_or(Some(u32::MAX), |it| it.find(name)) {
             Some(index) => Callee::Host(index),
             None => match Builtin::of(name) {
                 Some(builtin) => Callee::Builtin(builtin),

@@ -16,7 +16,8 @@ use crate::template::Functions;
 
 /// Parser settings.
 pub(crate) struct Settings<'s> {
-    pub functions: &'s Functions,
+    /// The host's functions. `None` accepts any name, for a tree that is never executed.
+    pub functions: Option<&'s Functions>,
     pub left: &'s [u8],
     pub right: &'s [u8],
 }
@@ -116,8 +117,10 @@ struct Outer {
 impl<'t> Parser<'t> {
     fn new(name: &str, text: &'t [u8], source: Arc<[u8]>, settings: &'t Settings<'t>) -> Self {
         let functions = settings.functions;
-        let lexer = Lexer::new(text, settings.left, settings.right)
-            .plain(functions.has("break"), functions.has("continue"));
+        let lexer = Lexer::new(text, settings.left, settings.right).plain(
+            functions.is_some_and(|it| it.has("break")),
+            functions.is_some_and(|it| it.has("continue")),
+        );
         let ast = Ast {
             name: Arc::from(name),
             source,

@@ -29,7 +29,7 @@ pub struct Installation {
     /// `self` in conditions.
     pub settings: Node,
     /// Whether something that cannot be read may change the settings.
-    pub(crate) is_uncertain: bool,
+    pub is_uncertain: bool,
     /// The result for each feature of the controller.
     pub(crate) coverage: Vec<OnceLock<Coverage>>,
 }
@@ -111,9 +111,12 @@ impl<'a> Search<'a> {
             return;
         };
         let (component, namespace) = (&self.world.components[at], &object.identity.namespace);
+        let no_data = Node::null();
         let config_maps = |name: &str| {
-            self.manifest(&component.cluster, ["", "ConfigMap", namespace, name])?
+            let found = self.manifest(&component.cluster, ["", "ConfigMap", namespace, name])?;
+            found
                 .get("data")
+                .or(found.get("binaryData").is_none().then_some(&no_data))
         };
         for (index, controller) in self.controllers().filter(|it| it.1.has_image(repository)) {
             let is_other = |word: &str| controller.other_commands.iter().any(|it| it == word);

@@ -18,15 +18,60 @@ pub(crate) fn of_container(
     config_maps: ConfigMaps<'_, '_>,
 ) -> Node {
     let flags = flags(&Vec::from_iter(arguments(container)));
-    let config = controller.config_map.as_deref().and_then(config_maps);
+    let config = match &controller.config_map_flag {
+        Some(flag) => named_config(container, flag, &flags, namespace, config_maps),
+        None => controller
+            .config_map
+            .as_deref()
+            .and_then(config_maps)
+            .cloned(),
+    };
     Node::map([
         ("args", Node::seq(arguments(container).cloned())),
-        ("config", config.cloned().unwrap_or_else(Node::null)),
+        ("config", config.unwrap_or_else(Node::null)),
         ("env", environment(container)),
         ("file", file(controller, container, &flags, config_maps)),
         ("flags", flags),
         ("namespace", Node::string(namespace)),
     ])
+}
+
+/// Returns the data of the ConfigMap that a flag names. It is unknown unless Git has that
+/// ConfigMap in the controller's namespace.
+fn named_config(
+    container: Container<'_>,
+    flag: &str,
+    flags: &Node,
+    namespace: &str,
+    config_maps: ConfigMaps<'_, '_>,
+) -> Option<Node> {
+    if flags.is_map() && flags.get(flag).is_none() {
+        return None;
+    }
+    let is_own = |text: &str| {
+        let name = text.strip_prefix("$(").and_then(|it| it.strip_suffix(')'));
+        text == namespace
+            || items_at(container.node, &["env"]).iter().any(|it| {
+                it.str_at(&["name"]) == name
+                    && it.str_at(&["valueFrom", "fieldRef", "fieldPath"])
+                        == Some("metadata.namespace")
+            })
+    };
+    // `flags` has no value with a variable, such as the usual `$(POD_NAMESPACE)/name`.
+    let values = arguments(container).filter_map(|it| {
+        it.as_str()?
+            .trim_start_matches('-')
+            .strip_prefix(flag)?
+            .strip_prefix('=')
+    });
+    let reference = values
+        .last()
+        .or(flags.str_at(&[flag]))
+        .and_then(|it| it.split_once('/'));
+    let data = reference
+        .filter(|(namespace, _)| is_own(namespace))
+        .and_then(|(_, name)| config_maps(name));
+    Some(data.cloned().unwrap_or_else(unknown))
 }
 
 /// Returns the settings of a release that is not rendered.
