@@ -3,6 +3,7 @@
 //! [`check()`] runs all [`RULES`] on one entrypoint. Each rule has a file with its [`Rule`]
 //! constant, a page ([`explain`]) and a line in `rules.rs`. Shared analysis is in `link`.
 
+mod affinity;
 mod assertion;
 mod broken_reference;
 mod cascade;
@@ -27,6 +28,7 @@ mod fix;
 mod former;
 mod grouping;
 mod hindrance;
+mod ingress;
 mod installed;
 #[doc(hidden)]
 pub mod internal;

@@ -3,6 +3,7 @@
 use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::{ComponentKind, Identity};
+use yaml::{Node, Step};
 
 /// The number of names shown of a truncated list.
 const MAX_LISTED: usize = 4;
@@ -134,6 +135,27 @@ pub(crate) fn duration(nanos: u64) -> EcoString {
         (h, 0, _) => eco_format!("{h}h"),
         (h, m, _) => eco_format!("{h}h{m:02}m"),
     }
+}
+
+/// Displays a path, with the names of list items where they have one, because indices shift.
+pub(crate) fn field(mut node: &Node, path: &[Step<'_>]) -> String {
+    let mut name = String::new();
+    for step in path {
+        match *step {
+            Step::Key(key) => {
+                node = node.get(key).unwrap_or(node);
+                name.extend([if name.is_empty() { "" } else { "." }, key]);
+            }
+            Step::Index(index) => {
+                node = node.items().get(index).unwrap_or(node);
+                let own = ["name", "alert", "record"]
+                    .into_iter()
+                    .find_map(|key| node.str_at(&[key]));
+                name.extend(["[", own.unwrap_or(&index.to_string()), "]"]);
+            }
+        }
+    }
+    name
 }
 
 #[cfg(test)]

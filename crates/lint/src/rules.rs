@@ -100,6 +100,8 @@ rules! {
         "FL-D039" no_replicas { is_in_summary: true },
         "FL-D040" dropped_field { is_in_summary: true },
         "FL-D041" needs_approval { is_opt_in: true },
+        "FL-D042" broken_template,
+        "FL-D043" idle_placement,
     }
     graph: ORDINARY {
         "FL-G001" dangling_reference,
@@ -189,6 +191,7 @@ rules! {
             invalid_value: Some(InvalidValue::Symptom)
         },
         "FL-R041" competing_autoscalers { blocking: Blocking::Never },
+        "FL-R042" refused_value,
     }
     substitution: ORDINARY {
         "FL-S001" undefined_variable {

@@ -7,6 +7,7 @@ use link::{Deployed, Linked, is_literal, items_at};
 use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
 
+use crate::ingress::{class_name, ingress_classes};
 use crate::subject::Subject;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -75,20 +76,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 }
 
 fn add_ingress<'a>(linked: &Linked<'a>, object: Deployed<'a>, claims: &mut Claims<'a>) {
-    let default_class = || {
-        ingress_classes(linked, object.cluster())
-            .find(|class| {
-                class
-                    .object
-                    .annotation("ingressclass.kubernetes.io/is-default-class")
-                    == Some("true")
-            })
-            .map(|class| class.identity().name.as_str())
-    };
-    let class = object
-        .string(&["spec", "ingressClassName"])
-        .or(object.object.annotation("kubernetes.io/ingress.class"))
-        .or_else(default_class);
+    let class = class_name(linked, object);
     let variant = link::internal::catalog(linked).ingress_variant(&object.object.node);
     for rule in object.items(&["spec", "rules"]) {
         // Many controllers give an Ingress without a qualified host an address of its own.
@@ -117,12 +105,6 @@ fn add_ingress<'a>(linked: &Linked<'a>, object: Deployed<'a>, claims: &mut Claim
             });
         }
     }
-}
-
-fn ingress_classes<'a>(linked: &Linked<'a>, cluster: &str) -> impl Iterator<Item = Deployed<'a>> {
-    linked
-        .objects_of_kind("networking.k8s.io", "IngressClass")
-        .filter(move |class| class.cluster() == cluster)
 }
 
 fn add_route<'a>(object: Deployed<'a>, claims: &mut Claims<'a>) {

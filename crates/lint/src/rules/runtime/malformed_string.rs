@@ -184,7 +184,7 @@ fn check_string(
     if error.is_some() && (is_bare || has_quoting_template || has_block()) {
         return;
     }
-    let field = name_of(&object.object.node, path);
+    let field = phrases::field(&object.object.node, path);
     facts.require(&[&field], error.is_none(), || {
         let error = error.unwrap_or_default();
         let has_comments = syntax == Syntax::Json
@@ -235,25 +235,4 @@ fn line_at(text: &str, offset: Option<usize>) -> &str {
         .rfind('\n')
         .map_or(0, |at| at + 1);
     text[start..].lines().next().unwrap_or_default()
-}
-
-/// Displays a path, with the names of list items where they have one, because indices shift.
-fn name_of(mut node: &Node, path: &[Step<'_>]) -> String {
-    let mut name = String::new();
-    for step in path {
-        match *step {
-            Step::Key(key) => {
-                node = node.get(key).unwrap_or(node);
-                name.extend([if name.is_empty() { "" } else { "." }, key]);
-            }
-            Step::Index(index) => {
-                node = node.items().get(index).unwrap_or(node);
-                let own = ["name", "alert", "record"]
-                    .into_iter()
-                    .find_map(|key| node.str_at(&[key]));
-                name.extend(["[", own.unwrap_or(&index.to_string()), "]"]);
-            }
-        }
-    }
-    name
 }

@@ -7,9 +7,9 @@ use link::{Deployed, Linked, is_typo, items_at};
 use yaml::Node;
 
 use crate::facts::{self, Basis, Facts, Violation};
-use crate::phrases;
 use crate::storage::{REQUIRED, exclusive_claims, keeps_old_pods};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink};
+use crate::{affinity, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-R038",
@@ -172,33 +172,20 @@ fn check_node_labels(workload: Deployed<'_>, pod: &Node, facts: &mut Facts) {
 }
 
 fn check_affinity(linked: &Linked<'_>, workload: Deployed<'_>, pod: &Node, facts: &mut Facts) {
-    let cluster = workload.cluster();
     for (index, term) in items_at(pod, &["affinity", "podAffinity", REQUIRED])
         .iter()
         .enumerate()
     {
-        let namespaces = match items_at(term, &["namespaces"]) {
-            _ if term.get("namespaceSelector").is_some() => linked.populated_namespaces(cluster),
-            [] => vec![workload.namespace()],
-            names => names.iter().filter_map(Node::as_str).collect(),
-        };
+        let selection = affinity::select(linked, workload, term);
         let selector = term.get("labelSelector").filter(|it| !it.is_null());
-        let exists = selector.is_some_and(|selector| {
-            namespaces
-                .iter()
-                .any(|it| linked.matching_pods(cluster, it, selector).next().is_some())
-        });
+        let exists = selection == Some(true);
         facts.require(&["podAffinity", &index.to_string()], exists, || {
-            let is_open = selector.is_some()
-                && namespaces
-                    .iter()
-                    .any(|it| linked.may_have_unrendered_workloads(cluster, it));
             let message = eco_format!(
                 "the required `podAffinity` of {} selects no pod",
                 phrases::object(workload.identity())
             );
             Violation::new(
-                if is_open {
+                if selection.is_none() {
                     Basis::Guessed
                 } else {
                     Basis::Inferred
