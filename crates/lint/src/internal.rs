@@ -17,6 +17,7 @@ pub use crate::framework::package_advice::{adapt_groups_to_packages, adapt_to_pa
 pub use crate::framework::properties::{
     Blocking, Missed, Properties, is_cycle, may_block, needs_empty_cluster, properties,
 };
+pub use crate::message::{Message, PartKind};
 pub use crate::query::connections::{ConnectionChange, Shift, changes as connection_changes};
 pub use crate::query::mentions::count_mentions;
 pub use crate::query::rejected::Rejected;

@@ -13,7 +13,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `phrases.rs`, `words.rs` | The formatting of names, lists and durations, and the lists of words from which rules guess. |
+//! | `message.rs`, `phrases.rs`, `words.rs` | Messages and their parts, the formatting of names, lists and durations, and the lists of words from which rules guess. |
 //! | `finding/`, `compat/` | Findings and their parts, and what keeps released types and fingerprints working. |
 //! | `query/` | Questions about an entrypoint, a change or a cluster. They report nothing. |
 //! | `framework/` | [`Rule`], the properties that a rule declares, and [`Sink`], through which it reports. |
@@ -30,6 +30,7 @@ mod finding;
 mod framework;
 #[doc(hidden)]
 pub mod internal;
+mod message;
 mod phrases;
 mod query;
 mod redact;

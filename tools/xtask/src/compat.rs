@@ -61,6 +61,8 @@ fn record(directory: Option<PathBuf>) -> Result<(), String> {
         .filter(|entry| entry.path().join("src/lib.rs").exists())
         .map(|entry| entry.file_name().to_string_lossy().into_owned())
         .collect();
+    // Only `lint` can use these macros, so they are not part of the API.
+    libraries.retain(|name| name != "macros");
     libraries.sort();
 
     let directory = directory.map_or_else(|| document(&libraries), Ok)?;

@@ -12,6 +12,7 @@ use yaml::{Node, Span};
 
 use crate::advice::correction::{Correction, Site};
 use crate::finding::Subject;
+use crate::message::Message;
 use crate::query::change_set::Before;
 use crate::query::embedded::{is_verbatim, line_in};
 use crate::{Severity, Sink, Status, phrases};
@@ -47,7 +48,7 @@ pub(crate) struct Violation {
     cause: Option<EcoString>,
     /// The position of the problem in the value, in bytes.
     offset: Option<usize>,
-    message: EcoString,
+    message: Message,
     notes: Vec<(EcoString, Span)>,
     /// A note that quotes parts of the value.
     quote: Option<EcoString>,
@@ -58,7 +59,7 @@ pub(crate) struct Violation {
 }
 
 impl Violation {
-    pub fn new(basis: Basis, value: &Node, message: EcoString) -> Self {
+    pub fn new(basis: Basis, value: &Node, message: impl Into<Message>) -> Self {
         Violation {
             basis,
             value: value.clone(),
@@ -67,7 +68,7 @@ impl Violation {
             is_existing: false,
             quote: None,
             offset: None,
-            message,
+            message: message.into(),
             notes: Vec::new(),
             help: EcoString::new(),
             correction: None,

@@ -13,6 +13,7 @@ use yaml::Span;
 
 use crate::checks::values::is_printable;
 use crate::finding::Subject;
+use crate::message::Message;
 use crate::{ChangeSet, FindingBuilder, Sink, phrases};
 
 /// A new version of anything. Its strings are not redacted.
@@ -238,7 +239,7 @@ impl<'a> Sink<'a> {
         &mut self,
         object: Deployed<'_>,
         update: &ImageUpdate,
-        message: EcoString,
+        message: impl Into<Message>,
     ) -> FindingBuilder<'_, 'a> {
         self.report_object(object, message)
             .at(update.span)

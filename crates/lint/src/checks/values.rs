@@ -9,6 +9,7 @@ use model::{IgnoredInput, IgnoredReason};
 use yaml::internal::{Edit, Hop, Operation};
 
 use crate::finding::Proposal;
+use crate::message::Message;
 use crate::{ChangeSet, FindingBuilder, Sink, phrases, words};
 
 /// The help for an unread key that resembles no other.
@@ -130,7 +131,7 @@ impl<'a> Sink<'a> {
     pub(crate) fn report_edit(
         &mut self,
         edited: &Edited<'_>,
-        message: EcoString,
+        message: impl Into<Message>,
     ) -> FindingBuilder<'_, 'a> {
         let finding = self
             .report([edited.component], message)

@@ -10,6 +10,24 @@ use ecow::{EcoString, eco_format};
 use model::internal::message::{self, Part};
 
 use crate::Finding;
+use crate::message::{Message, PartKind};
+
+/// Infers the parts of a string. A last quotation that was cut off counts too.
+impl<T: Into<EcoString>> From<T> for Message {
+    fn from(text: T) -> Self {
+        let text: EcoString = text.into();
+        let kinds = [PartKind::Prose, PartKind::Quoted].into_iter().cycle();
+
+        let mut message = Message::default();
+        for (index, (kind, part)) in kinds.zip(text.split('`')).enumerate() {
+            if index > 0 {
+                message.push(PartKind::Prose, '`');
+            }
+            message.push(kind, part);
+        }
+        message
+    }
+}
 
 /// Returns what a message quotes, including a last quotation that was cut off.
 pub(crate) fn quoted(text: &str) -> Vec<&str> {

@@ -62,7 +62,7 @@ impl Diagnostic {
             components: self.components,
             object: self.object,
             span: self.span,
-            message: self.message,
+            message: self.message.text(),
             details: self.details,
             help: self.help,
             fix: self.replacements,

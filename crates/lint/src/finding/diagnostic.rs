@@ -7,6 +7,7 @@ use yaml::Span;
 use crate::compat::former::Former;
 use crate::compat::message::names_in;
 use crate::finding::{Proposal, Subject};
+use crate::message::Message;
 use crate::{Detail, Evidence, External, FindingKey, FindingSource, Fix, Severity, Status};
 
 /// One problem that one rule has reported.
@@ -35,7 +36,7 @@ pub(crate) struct Diagnostic {
     /// What `span` stands for, in case a chart has printed it.
     pub subject: Option<Subject>,
 
-    pub message: EcoString,
+    pub message: Message,
     pub details: Vec<Detail>,
     pub help: Option<EcoString>,
     /// The fixes. There are several only if it needs them all.

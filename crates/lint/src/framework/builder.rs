@@ -287,11 +287,11 @@ impl<'s, 'a> FindingBuilder<'s, 'a> {
         let mut diagnostic = self.diagnostic;
         diagnostic.details.extend(template_note);
 
+        diagnostic.message = diagnostic
+            .message
+            .map_parts(|_, text| without_placeholders(text));
         let notes = diagnostic.details.iter_mut().map(|note| &mut note.message);
-        for text in notes
-            .chain(&mut diagnostic.help)
-            .chain([&mut diagnostic.message])
-        {
+        for text in notes.chain(&mut diagnostic.help) {
             if let Cow::Owned(plain) = without_placeholders(text) {
                 *text = plain.into();
             }

@@ -1,7 +1,7 @@
 //! The API through which rules report findings.
 
 use config::{Config, Level};
-use ecow::{EcoString, eco_format};
+use ecow::eco_format;
 use link::Linked;
 use model::{Component, ComponentId, ComponentKey};
 use rustc_hash::FxHashSet;
@@ -9,6 +9,7 @@ use yaml::SourceMap;
 
 use crate::finding::Diagnostic;
 use crate::framework::supersession::{Coverage, Topic};
+use crate::message::Message;
 use crate::query::cluster::Observed;
 use crate::query::kustomizations::Kustomizations;
 use crate::{ChangeSet, FindingBuilder, FindingKey, FindingSource, Rule, Severity, Status};
@@ -94,17 +95,18 @@ impl<'a> Sink<'a> {
     pub(crate) fn report_key(
         &mut self,
         key: &ComponentKey,
-        message: impl Into<EcoString>,
+        message: impl Into<Message>,
     ) -> FindingBuilder<'_, 'a> {
         self.report([], message).component(key)
     }
 
     /// Starts a finding about `components`, the primary one first. Identify it with
-    /// [`FindingBuilder::key`] and record it with [`FindingBuilder::done`].
+    /// [`FindingBuilder::key`] and record it with [`FindingBuilder::done`]. The message can
+    /// be any string.
     pub fn report(
         &mut self,
         components: impl IntoIterator<Item = usize>,
-        message: impl Into<EcoString>,
+        message: impl Into<Message>,
     ) -> FindingBuilder<'_, 'a> {
         let mut seen = FxHashSet::default();
         let keys = components
@@ -151,7 +153,7 @@ impl<'a> Sink<'a> {
     pub(crate) fn report_object(
         &mut self,
         object: link::Deployed<'_>,
-        message: impl Into<EcoString>,
+        message: impl Into<Message>,
     ) -> FindingBuilder<'_, 'a> {
         let identity = object.identity();
         self.report([object.owner()], message)
@@ -199,7 +201,7 @@ impl ChangeSet<'_> {
         &self,
         sink: &'s mut Sink<'l>,
         owner: ComponentId,
-        message: EcoString,
+        message: impl Into<Message>,
     ) -> FindingBuilder<'s, 'l> {
         let owner = self.base.world.component(owner);
         let lineage =

@@ -3,12 +3,13 @@
 use yaml::SourceMap;
 
 use crate::finding::Diagnostic;
+use crate::message::message;
 use crate::rules::ids::BUILD_FAILED;
 
 /// Extends the message of a finding if such a character explains it.
 pub(crate) fn explain(diagnostic: &mut Diagnostic, source_map: &SourceMap) {
     if let Some(hint) = hint(diagnostic, source_map) {
-        diagnostic.message.push_str(&hint);
+        diagnostic.message = message!("{}{hint}", diagnostic.message);
     }
 }
 

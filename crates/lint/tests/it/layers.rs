@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 /// The rows of the map, from the lowest. The longest match decides.
 const LAYERS: &[&[&str]] = &[
-    &["phrases", "words"],
+    &["message", "phrases", "words"],
     &["finding", "compat"],
     &["query"],
     &["framework"],
