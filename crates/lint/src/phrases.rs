@@ -1,9 +1,13 @@
 //! Formatting of names, lists and durations in messages.
 
+use std::fmt::Display;
+
 use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::{ComponentKind, Identity};
 use yaml::{Node, Step};
+
+use crate::message::{Message, message};
 
 /// The number of names shown of a truncated list.
 const MAX_LISTED: usize = 4;
@@ -15,29 +19,33 @@ pub(crate) fn count(number: usize, noun: &str) -> EcoString {
 }
 
 /// `` `a`, `b` and `c` ``; a long list ends with `and 7 more`.
-pub(crate) fn list<T: AsRef<str>>(names: &[T]) -> EcoString {
-    let quoted: Vec<EcoString> = names
+pub(crate) fn list<T: AsRef<str>>(names: &[T]) -> Message {
+    let quoted: Vec<Message> = names
         .iter()
-        .map(|name| eco_format!("`{}`", name.as_ref()))
+        .map(|name| message!("`{}`", name.as_ref()))
         .collect();
     join(&quoted)
 }
 
 /// `a, b and c`; a long list ends with `and 7 more`.
-pub(crate) fn join(parts: &[EcoString]) -> EcoString {
-    match parts {
-        [] => EcoString::new(),
-        [one] => one.clone(),
+pub(crate) fn join<T: Clone + Into<Message>>(parts: &[T]) -> Message {
+    let (leading, last) = match parts {
+        [] => return Message::default(),
+        [one] => return one.clone().into(),
         _ if parts.len() > MAX_LISTED + 1 => {
-            let shown = parts.get(..MAX_LISTED).unwrap_or_default().join(", ");
-            eco_format!("{shown} and {} more", parts.len() - MAX_LISTED)
+            let hidden = parts.len() - MAX_LISTED;
+            (&parts[..MAX_LISTED], message!("{hidden} more"))
         }
-        [first @ .., last] => eco_format!("{} and {last}", first.join(", ")),
-    }
+        [leading @ .., last] => (leading, last.clone().into()),
+    };
+
+    let leading = leading.iter().cloned().map(Into::<Message>::into);
+    let leading = leading.reduce(|list, next| message!("{list}, {next}"));
+    message!("{} and {last}", leading.unwrap_or_default())
 }
 
 /// Lists components by name, or counts them by kind if there are many.
-pub(crate) fn components(linked: &Linked<'_>, list: &[usize]) -> EcoString {
+pub(crate) fn components(linked: &Linked<'_>, list: &[usize]) -> Message {
     if list.len() <= MAX_LISTED + 1 {
         let names: Vec<EcoString> = list.iter().map(|at| linked.name(*at)).collect();
         return self::list(&names);
@@ -71,7 +79,7 @@ pub(crate) fn counted_components(
     linked: &Linked<'_>,
     mut counts: Vec<(ComponentKind, usize)>,
     list: impl FnOnce() -> Vec<usize>,
-) -> Option<EcoString> {
+) -> Option<Message> {
     counts.retain(|(_, number)| *number > 0);
     match counts.iter().map(|(_, number)| number).sum::<usize>() {
         0 => None,
@@ -103,11 +111,11 @@ pub(crate) fn count_by_kind(
 }
 
 /// Formats an object as ``Kind `namespace/name` ``.
-pub(crate) fn object(identity: &Identity) -> EcoString {
+pub(crate) fn object(identity: &Identity) -> Message {
     if identity.namespace.is_empty() {
-        return eco_format!("{} `{}`", identity.kind, identity.name);
+        return message!("{} `{}`", identity.kind, identity.name);
     }
-    eco_format!(
+    message!(
         "{} `{}/{}`",
         identity.kind,
         identity.namespace,
@@ -160,17 +168,17 @@ pub(crate) fn field(mut node: &Node, path: &[Step<'_>]) -> String {
 }
 
 /// Names a single object, or counts several.
-pub(crate) fn summarise(names: &[EcoString]) -> EcoString {
+pub(crate) fn summarise<T: Clone + Into<Message>>(names: &[T]) -> Message {
     match names {
-        [one] => one.clone(),
-        _ => count(names.len(), "object"),
+        [one] => one.clone().into(),
+        _ => count(names.len(), "object").into(),
     }
 }
 
 /// Returns the names that [`summarise`] omits.
-pub(crate) fn omitted(names: &[EcoString]) -> impl Iterator<Item = EcoString> {
+pub(crate) fn omitted(names: &[impl Display]) -> impl Iterator<Item = EcoString> {
     let omitted = if names.len() > 1 { names } else { &[] };
-    omitted.iter().cloned()
+    omitted.iter().map(|name| eco_format!("{name}"))
 }
 
 #[cfg(test)]
@@ -179,10 +187,10 @@ mod tests {
 
     #[test]
     fn lists_stay_short() {
-        assert_eq!(list(&["a"]), "`a`");
-        assert_eq!(list(&["a", "b", "c"]), "`a`, `b` and `c`");
+        assert_eq!(list(&["a"]).text(), "`a`");
+        assert_eq!(list(&["a", "b", "c"]).text(), "`a`, `b` and `c`");
         let many: Vec<String> = (0..9).map(|n| n.to_string()).collect();
-        assert_eq!(list(&many), "`0`, `1`, `2`, `3` and 5 more");
+        assert_eq!(list(&many).text(), "`0`, `1`, `2`, `3` and 5 more");
     }
 
     #[test]

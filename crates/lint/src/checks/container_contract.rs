@@ -11,6 +11,7 @@ use yaml::{Node, Span};
 
 use crate::advice::correction::{Correction, Site};
 use crate::advice::premise::Premise;
+use crate::message::message;
 use crate::{Severity, Sink, phrases, words};
 
 /// A difference between a container and its contract.
@@ -93,7 +94,7 @@ fn report(
     let mut finding = sink
         .report(
             [component],
-            eco_format!(
+            message!(
                 "container `{name}` of {} {}",
                 phrases::object(identity),
                 violation.problem

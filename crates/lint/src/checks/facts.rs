@@ -3,7 +3,7 @@
 //! A rule derives facts from one object, such as "this mount has its key". Only this module compares
 //! the revisions, and decides which false facts are findings. An unknown fact is never one.
 
-use ecow::{EcoString, eco_format};
+use ecow::EcoString;
 use link::internal::{LinkedContainer, resource};
 use link::{Deployed, Linked};
 use model::Artifact;
@@ -12,7 +12,7 @@ use yaml::{Node, Span};
 
 use crate::advice::correction::{Correction, Site};
 use crate::finding::Subject;
-use crate::message::Message;
+use crate::message::{Message, message};
 use crate::query::change_set::Before;
 use crate::query::embedded::{is_verbatim, line_in};
 use crate::{Severity, Sink, Status, phrases};
@@ -360,10 +360,10 @@ pub(crate) fn report(sink: &mut Sink<'_>, object: Deployed<'_>, key: &str, viola
 }
 
 /// Names a container, or only its workload if that has no other.
-pub(crate) fn describe(it: &LinkedContainer<'_>) -> EcoString {
+pub(crate) fn describe(it: &LinkedContainer<'_>) -> Message {
     let workload = phrases::object(it.owner.identity());
     match it.pod.containers.len() {
         1 => workload,
-        _ => eco_format!("container `{}` of {workload}", it.container.name),
+        _ => message!("container `{}` of {workload}", it.container.name),
     }
 }

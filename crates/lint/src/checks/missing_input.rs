@@ -8,6 +8,7 @@ use rustc_hash::FxHashMap;
 use yaml::Span;
 
 use crate::compat::legacy;
+use crate::message::message;
 use crate::{External, Sink, phrases};
 
 /// The maximum number of further components listed in notes.
@@ -106,7 +107,7 @@ fn report(
     let mut report = sink
         .report(
             imports.iter().map(|import| import.component),
-            eco_format!(
+            message!(
                 "{} is never created, but {} {} {content} from it",
                 import.place.item,
                 phrases::list(&users),

@@ -9,7 +9,7 @@ use model::{IgnoredInput, IgnoredReason};
 use yaml::internal::{Edit, Hop, Operation};
 
 use crate::finding::Proposal;
-use crate::message::Message;
+use crate::message::{Message, message};
 use crate::{ChangeSet, FindingBuilder, Sink, phrases, words};
 
 /// The help for an unread key that resembles no other.
@@ -98,7 +98,7 @@ pub(crate) struct Edited<'a> {
     /// The component in the head.
     pub component: usize,
     /// The name of its object or release, as messages show it.
-    pub name: EcoString,
+    pub name: Message,
     pub value: &'a EditedValue,
 }
 
@@ -109,7 +109,7 @@ pub(crate) fn edits<'a>(change: &ChangeSet<'a>) -> Vec<Edited<'a>> {
         let component = id.index();
         let name = match &value.object {
             Some(object) => phrases::object(object),
-            None => eco_format!("`{}`", change.head.name(component)),
+            None => message!("`{}`", change.head.name(component)),
         };
         edits.push(Edited {
             component,
@@ -135,7 +135,7 @@ impl<'a> Sink<'a> {
     ) -> FindingBuilder<'_, 'a> {
         let finding = self
             .report([edited.component], message)
-            .key(&edited.name)
+            .key(edited.name.text())
             .key(&edited.value.path)
             .at(edited.value.span);
         match &edited.value.object {

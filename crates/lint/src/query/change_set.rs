@@ -12,6 +12,7 @@ use transition::{Compared, Pair, Transition};
 use validation::{Blocks, Diagnostic};
 use yaml::SourceMap;
 
+use crate::message::Message;
 use crate::phrases;
 use crate::query::connections::{self, Connections};
 use crate::query::counterparts::Counterparts;
@@ -197,7 +198,7 @@ impl<'a> ChangeSet<'a> {
     }
 
     /// Describes the components that a failed update of one keeps from becoming ready, if any.
-    pub fn describe_dependents(&self, failed: usize) -> Option<EcoString> {
+    pub fn describe_dependents(&self, failed: usize) -> Option<Message> {
         self.dependents
             .get_or_init(|| Dependents::new(self.head))
             .describe(self.head, failed)
@@ -207,7 +208,7 @@ impl<'a> ChangeSet<'a> {
     pub fn names(&self, ids: impl IntoIterator<Item = ObjectId>) -> Vec<EcoString> {
         ids.into_iter()
             .filter_map(|id| self.base.world.object(id))
-            .map(|object| phrases::object(&object.identity))
+            .map(|object| phrases::object(&object.identity).text())
             .collect()
     }
 

@@ -202,7 +202,7 @@ fn new_hostnames(change: &ChangeSet<'_>) -> Vec<ConnectionChange> {
                         shift: Shift::Exposes,
                         ends: [
                             ecow::eco_format!("`{name}`"),
-                            crate::phrases::object(identity),
+                            crate::phrases::object(identity).text(),
                         ],
                         ports: Vec::new(),
                     }),

@@ -1,11 +1,11 @@
 //! Finds the components that wait for one whose update fails in a running cluster.
 
-use ecow::EcoString;
 use link::Linked;
 use model::{Component, ComponentKey, ComponentKind};
 use schedule::internal::reachable;
 use schedule::{Closure, Selection};
 
+use crate::message::Message;
 use crate::phrases;
 
 /// An index of the waits through `dependsOn` and through parents with `wait: true`.
@@ -62,7 +62,7 @@ impl Dependents {
     }
 
     /// Lists or counts the other components that transitively wait for one, if there are any.
-    pub(crate) fn describe(&self, linked: &Linked<'_>, failed: usize) -> Option<EcoString> {
+    pub(crate) fn describe(&self, linked: &Linked<'_>, failed: usize) -> Option<Message> {
         let own = linked.component(failed)?.key.kind;
         let counts = ComponentKind::ALL
             .iter()

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use ecow::eco_format;
 use link::Linked;
 use model::Problem;
 
 use crate::finding::Diagnostic;
 use crate::framework::properties::properties;
+use crate::message::message;
 use crate::rules::ids::BUILD_FAILED;
 use crate::{RULES, Sink, find};
 
@@ -61,7 +61,7 @@ pub(crate) fn unexplained(linked: &Linked<'_>, diagnostics: &[Diagnostic]) -> Ve
     for (at, component) in failed {
         let name = linked.name(at);
         let mut report = sink
-            .report([at], eco_format!("`{name}` cannot be built"))
+            .report([at], message!("`{name}` cannot be built"))
             .key(name)
             .at(component.span());
         for problem in &component.problems {

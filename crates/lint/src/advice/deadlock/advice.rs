@@ -57,7 +57,7 @@ impl Planner<'_> {
             help: self.help(plan, &lines),
             proposal: (!titles.is_empty()).then(|| Proposal {
                 plan: Some(remaining.collect()),
-                ..Proposal::guess(phrases::join(&titles), self.ordered(edits))
+                ..Proposal::guess(phrases::join(&titles).text(), self.ordered(edits))
             }),
         }
     }

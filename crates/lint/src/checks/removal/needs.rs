@@ -147,7 +147,7 @@ fn lost(
         let producer = change.base.world.object(id)?;
         let name = phrases::object(&producer.identity);
         match export.how {
-            ProducedBy::Manifest => Some((id, name)),
+            ProducedBy::Manifest => Some((id, name.text())),
             ProducedBy::Derived(_) if !removed_by_operator(change.catalog, producer).is_empty() => {
                 let (kind, (_, created)) = (resource.item.kind(), resource.item.namespaced_name());
                 Some((id, eco_format!("{kind} `{created}` of {name}")))

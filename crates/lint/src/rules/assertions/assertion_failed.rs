@@ -1,11 +1,11 @@
 //! FL-A001: an assertion is false for an object.
 
 use config::Level;
-use ecow::eco_format;
 use link::Linked;
 use yaml::{Node, Span};
 
 use crate::advice::premise::Premise;
+use crate::message::message;
 use crate::query::assertion;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -41,7 +41,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             let mut finding = sink
                 .report(
                     [at],
-                    eco_format!(
+                    message!(
                         "{} violates `{name}`: {explanation}",
                         phrases::object(&object.identity)
                     ),

@@ -1,10 +1,11 @@
 //! FL-A002: an assertion cannot be evaluated.
 
 use config::{Assertion, Level, Spanned};
-use ecow::{EcoString, eco_format};
+use ecow::eco_format;
 use link::Linked;
 use model::Object;
 
+use crate::message::{Message, message};
 use crate::query::assertion::{self, Results};
 use crate::{Evidence, FindingBuilder, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -109,15 +110,15 @@ fn report<'s, 'a>(
     sink: &'s mut Sink<'a>,
 ) -> FindingBuilder<'s, 'a> {
     let name = assertion.name.as_str();
-    sink.report([component], eco_format!("assertion `{name}` {problem}"))
+    sink.report([component], message!("assertion `{name}` {problem}"))
         .key(name)
         .at(assertion.expr.span)
 }
 
-fn objects(first: &Object, total: usize) -> EcoString {
+fn objects(first: &Object, total: usize) -> Message {
     let first = phrases::object(&first.identity);
     match total {
         0 | 1 => first,
-        _ => eco_format!("{first} and {}", phrases::count(total - 1, "other object")),
+        _ => message!("{first} and {}", phrases::count(total - 1, "other object")),
     }
 }

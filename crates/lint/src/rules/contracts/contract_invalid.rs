@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use ecow::eco_format;
 use link::{BoundContract, Linked};
 use yaml::Span;
 
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -35,7 +35,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let mut finding = sink
             .report(
                 users,
-                eco_format!("invalid contract `{}`: {error}", source.file),
+                message!("invalid contract `{}`: {error}", source.file),
             )
             .key(&source.file)
             .at(error.span.unwrap_or(Span::NONE));
@@ -78,7 +78,7 @@ fn check_namespaces(linked: &Linked<'_>, bound: &BoundContract<'_>, sink: &mut S
         && let Some(component) = linked.component(bound.component)
         && let Some(entry) = entries.find(|entry| entry.namespace.is_none())
     {
-        sink.report([bound.component], eco_format!("the namespace of `{}` is unknown, because the contract describes no rendered workload", entry.name.value))
+        sink.report([bound.component], message!("the namespace of `{}` is unknown, because the contract describes no rendered workload", entry.name.value))
             .key(&bound.source.file)
             .key(linked.name(bound.component))
             .severity(if component.is_rendered() { Severity::Error } else { Severity::Warning })

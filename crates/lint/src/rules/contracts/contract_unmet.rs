@@ -10,6 +10,7 @@ use yaml::Span;
 use crate::advice::dependency;
 use crate::checks::container_contract;
 use crate::framework::package_advice::{ADD_DEPENDENCY, PackageAdvice};
+use crate::message::message;
 use crate::{Evidence, FindingBuilder, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -206,7 +207,7 @@ fn report<'s, 'a>(
     let finding = sink
         .report(
             [import.component],
-            eco_format!("the contract of `{name}` requires {problem}"),
+            message!("the contract of `{name}` requires {problem}"),
         )
         .key(name);
 

@@ -12,6 +12,7 @@ use crate::compat::legacy;
 use crate::compat::message::names_in;
 use crate::framework::package_advice::PackageAdvice;
 use crate::framework::supersession::Topic;
+use crate::message::{Message, message};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -161,12 +162,12 @@ fn baseline_members(linked: &Linked<'_>, deadlock: &Deadlock) -> BTreeSet<(usize
         .collect()
 }
 
-fn names(linked: &Linked<'_>, components: &[usize]) -> EcoString {
+fn names(linked: &Linked<'_>, components: &[usize]) -> Message {
     let names: Vec<EcoString> = components.iter().map(|at| linked.name(*at)).collect();
     phrases::list(&names)
 }
 
-fn message(linked: &Linked<'_>, deadlock: &Deadlock) -> EcoString {
+fn message(linked: &Linked<'_>, deadlock: &Deadlock) -> Message {
     let scope = if deadlock.rebuild_only {
         " on an empty cluster (rebuild only)"
     } else {
@@ -174,15 +175,15 @@ fn message(linked: &Linked<'_>, deadlock: &Deadlock) -> EcoString {
     };
     match deadlock.on_circle.as_slice() {
         [] => "a dependency cycle blocks the bootstrap of an empty cluster".into(),
-        [one] => eco_format!(
+        [one] => message!(
             "`{}` waits for itself, so it never becomes ready{scope}",
             linked.name(*one)
         ),
-        several if deadlock.rebuild_only => eco_format!(
+        several if deadlock.rebuild_only => message!(
             "dependency cycle: {} wait for each other{scope}",
             names(linked, several)
         ),
-        several => eco_format!(
+        several => message!(
             "dependency cycle: {} wait for each other and never become ready",
             names(linked, several)
         ),

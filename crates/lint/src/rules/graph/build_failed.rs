@@ -17,6 +17,7 @@ use crate::compat::former::{FirstError, Former};
 use crate::compat::legacy;
 use crate::compat::message::quoted;
 use crate::finding::key::object_name;
+use crate::message::{Message, message};
 use crate::{Evidence, FindingBuilder, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -128,9 +129,9 @@ fn report_rejected_values(
 
         let subject = match input.name.as_str() {
             "" => "the values".into(),
-            key => eco_format!("`{key}`"),
+            key => message!("`{key}`"),
         };
-        let message = eco_format!("the chart of `{name}` rejects {subject}: {cause}");
+        let message = message!("the chart of `{name}` rejects {subject}: {cause}");
         let report = sink
             .report([at], message)
             .key(name)
@@ -172,7 +173,7 @@ fn report_further_entry(
 ) {
     let name = &build.name;
     let cause = root_cause(message).unwrap_or(message);
-    let message = eco_format!("`{name}` cannot be built: {}", cause_first(message));
+    let message = message!("`{name}` cannot be built: {}", cause_first(message));
     correct_typo(sink.report([at], message), span)
         .key(name)
         .key(cause)
@@ -261,7 +262,7 @@ fn report_failure(
             span,
         } => {
             let report = sink
-                .report([at], eco_format!("path `{path}` of {}", missing(name)))
+                .report([at], message!("path `{path}` of {}", missing(name)))
                 .key(path)
                 .key(name);
             missing_path(report.at(*span), at, (path, *span), candidates, *ignored)
@@ -285,7 +286,7 @@ fn report_failure(
                 _ => cause_first(message),
             };
             let report = sink
-                .report([at], eco_format!("`{name}` cannot be built: {error}"))
+                .report([at], message!("`{name}` cannot be built: {error}"))
                 .key(name)
                 .key(legacy::quoted_in(message));
 
@@ -373,12 +374,12 @@ fn is_built_without_source(component: &Component) -> bool {
         })
 }
 
-fn missing(name: &str) -> EcoString {
-    eco_format!("`{name}` does not exist in its source")
+fn missing(name: &str) -> Message {
+    message!("`{name}` does not exist in its source")
 }
 
-fn invalid_text(object: &Identity, name: &str, message: &str) -> EcoString {
-    eco_format!(
+fn invalid_text(object: &Identity, name: &str, message: &str) -> Message {
+    message!(
         "{} of `{name}` is invalid YAML after variable substitution: {message}",
         phrases::object(object)
     )
@@ -539,7 +540,7 @@ fn further_errors<'s, 'a>(
                 object,
                 span,
             } => report.detail_at(
-                invalid_text(object, name, message),
+                invalid_text(object, name, message).text(),
                 span.unwrap_or(Span::NONE),
             ),
             _ => report,

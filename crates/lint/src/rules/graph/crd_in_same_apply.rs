@@ -8,6 +8,7 @@ use crate::advice::deadlock::own_templated_crd;
 use crate::compat::legacy;
 use crate::framework::package_advice::PackageAdvice;
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -53,7 +54,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let mut report = sink
             .report(
                 [at],
-                eco_format!(
+                message!(
                     "`{}` applies the CRD for {} together with its custom resources",
                     linked.name(at),
                     phrases::list(&kinds)
@@ -104,7 +105,7 @@ fn check_release(linked: &Linked<'_>, at: usize, sink: &mut Sink<'_>) {
     let mut report = sink
         .report(
             [at],
-            eco_format!(
+            message!(
                 "the chart of `{name}` has both the CRD for {} and its custom resources in \
                  `templates/`",
                 phrases::list(&kinds)

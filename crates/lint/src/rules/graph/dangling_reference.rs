@@ -7,6 +7,7 @@ use link::{Cause, Import, Linked};
 
 use crate::advice::reference_hints::{self, ComponentNames};
 use crate::compat::legacy;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -45,9 +46,9 @@ fn check_reference<'a>(
     if let Some(found) = reference_hints::wrong_api_version(linked, import) {
         let version = match found.written.as_str() {
             "" => "`apiVersion` defaults to `apps/v1`, which".into(),
-            written => eco_format!("`{written}`"),
+            written => message!("`{written}`"),
         };
-        let message = eco_format!(
+        let message = message!(
             "{}, but {version} has no such kind",
             linked.describe_import(import)
         );
@@ -91,7 +92,7 @@ fn check_reference<'a>(
     let mut report = sink
         .report(
             [import.component],
-            eco_format!("{}, which is not defined", linked.describe_import(import)),
+            message!("{}, which is not defined", linked.describe_import(import)),
         )
         .key(&name)
         .key(legacy::quoted_in(&import.place.item))

@@ -11,6 +11,7 @@ use yaml::{Node, SourceMap, Span, Value};
 
 use crate::advice::premise::Premise;
 use crate::compat::legacy;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -103,7 +104,7 @@ fn check_renamed_namespace(
 
     sink.report(
         [at],
-        eco_format!(
+        message!(
             "`{}` takes ownership of the pre-existing Namespace `{target}`",
             linked.name(at)
         ),
@@ -384,7 +385,7 @@ fn report(
         (_, Some(_)) => ", with different content",
         (_, None) => ", with identical content",
     };
-    let message = eco_format!(
+    let message = message!(
         "{} {all} apply {}{more}{how}",
         phrases::list(&names),
         phrases::object(identity)

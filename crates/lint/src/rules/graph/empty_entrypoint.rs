@@ -1,8 +1,8 @@
 //! FL-G015: an entrypoint has no objects.
 
-use ecow::eco_format;
 use link::Linked;
 
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -33,7 +33,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         "" => ".",
         path => path,
     };
-    sink.report([0], eco_format!("entrypoint `{path}` has no objects"))
+    sink.report([0], message!("entrypoint `{path}` has no objects"))
         .key(path)
         .at(root.span())
         .detail("nothing was checked")

@@ -10,6 +10,7 @@ use rustc_hash::FxHashMap;
 
 use crate::compat::legacy;
 use crate::framework::package_advice::{ADD_IMPORT, PackageAdvice};
+use crate::message::message;
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -107,7 +108,7 @@ fn report(
     users.dedup();
 
     let verb = if users.len() == 1 { "needs" } else { "need" };
-    let message = eco_format!(
+    let message = message!(
         "namespace `{name}` is never created, but {} {verb} it",
         phrases::list(&users)
     );
@@ -218,7 +219,7 @@ fn check_remote_storage(linked: &Linked<'_>, at: usize, release: &Component, sin
         return;
     }
 
-    let message = eco_format!(
+    let message = message!(
         "namespace `{name}` is never created in the target cluster of `{}`",
         release.key
     );

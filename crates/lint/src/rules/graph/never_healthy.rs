@@ -6,6 +6,7 @@ use link::{Event, Linked, Phase};
 
 use crate::advice::premise::Premise;
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -38,7 +39,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
         let (name, identity) = (linked.name(found.waiter), object.identity());
         let (problem, help) = describe(linked, found.stall);
-        let message = eco_format!(
+        let message = message!(
             "`{name}` waits for {}, which {problem}",
             phrases::object(identity)
         );

@@ -9,6 +9,7 @@ use crate::advice::dependency;
 use crate::compat::legacy;
 use crate::framework::grouping::Grouping;
 use crate::framework::supersession::Topic;
+use crate::message::{Message, message};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -95,7 +96,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
 }
 
-fn message(linked: &Linked<'_>, overrun: &RetriesExhausted, certain: bool) -> EcoString {
+fn message(linked: &Linked<'_>, overrun: &RetriesExhausted, certain: bool) -> Message {
     let release = linked.name(overrun.release);
     let exhausts = if certain { "exhausts" } else { "may exhaust" };
     let user = if is_immediate(linked, overrun) {
@@ -103,7 +104,7 @@ fn message(linked: &Linked<'_>, overrun: &RetriesExhausted, certain: bool) -> Ec
     } else {
         "pods"
     };
-    eco_format!(
+    message!(
         "`{release}` {exhausts} its install retries before {} exists, which its {user} need",
         overrun.item
     )

@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::{Linked, SuspendedWait, WaitRelation};
 
 use crate::compat::legacy;
+use crate::message::{Message, message};
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -20,7 +21,7 @@ pub(crate) const RULE: Rule = Rule {
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for held in linked.suspended_waits() {
         let (needs, other, help) = clauses(linked, &held);
-        let message = eco_format!("{needs}, which is suspended: on an empty cluster {other}");
+        let message = message!("{needs}, which is suspended: on an empty cluster {other}");
         let ready = link::Event::Component(held.component, link::Phase::Ready);
         sink.report([held.component], message)
             .key(linked.name(held.component))
@@ -34,12 +35,12 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 }
 
 /// Describes the dependency, its consequence and the remedy.
-fn clauses(linked: &Linked<'_>, held: &SuspendedWait) -> (EcoString, EcoString, EcoString) {
+fn clauses(linked: &Linked<'_>, held: &SuspendedWait) -> (Message, EcoString, EcoString) {
     let consumer = linked.name(held.component);
     let on = |at| linked.name(at);
     match held.by {
         WaitRelation::DependsOn(at) => (
-            eco_format!("`{consumer}` depends on `{}`", on(at)),
+            message!("`{consumer}` depends on `{}`", on(at)),
             "it never becomes ready".into(),
             eco_format!(
                 "remove `suspend: true` from `{}`, or remove it from `dependsOn` of `{consumer}`",
@@ -47,7 +48,7 @@ fn clauses(linked: &Linked<'_>, held: &SuspendedWait) -> (EcoString, EcoString, 
             ),
         ),
         WaitRelation::HealthCheck(at) => (
-            eco_format!("`{consumer}` has a health check on `{}`", on(at)),
+            message!("`{consumer}` has a health check on `{}`", on(at)),
             "it never becomes ready".into(),
             eco_format!(
                 "remove `suspend: true` from `{}`, or remove it from `healthChecks` of \
@@ -56,7 +57,7 @@ fn clauses(linked: &Linked<'_>, held: &SuspendedWait) -> (EcoString, EcoString, 
             ),
         ),
         WaitRelation::Waits(at) if waits_by_default(linked, held) => (
-            eco_format!("`{consumer}` installs and waits for `{}`", on(at)),
+            message!("`{consumer}` installs and waits for `{}`", on(at)),
             "neither becomes ready".into(),
             eco_format!(
                 "remove `suspend: true` from `{}`, or set `install.disableWait: true` on \
@@ -65,7 +66,7 @@ fn clauses(linked: &Linked<'_>, held: &SuspendedWait) -> (EcoString, EcoString, 
             ),
         ),
         WaitRelation::Waits(at) => (
-            eco_format!("`{consumer}` has `wait: true` and applies `{}`", on(at)),
+            message!("`{consumer}` has `wait: true` and applies `{}`", on(at)),
             "neither becomes ready".into(),
             eco_format!(
                 "remove `suspend: true` from `{}`, move it out of `{consumer}`, or remove `wait: \
@@ -76,9 +77,9 @@ fn clauses(linked: &Linked<'_>, held: &SuspendedWait) -> (EcoString, EcoString, 
         WaitRelation::WaitsSource(position) => {
             let component = linked.component(held.component);
             let object = component.and_then(|component| component.objects().get(position));
-            let source = object.map_or_else(EcoString::new, |o| phrases::object(&o.identity));
+            let source = object.map_or_else(Message::default, |o| phrases::object(&o.identity));
             (
-                eco_format!("`{consumer}` applies and waits for {source}"),
+                message!("`{consumer}` applies and waits for {source}"),
                 "neither becomes ready".into(),
                 eco_format!("remove `suspend: true` from {source}, or move it out of `{consumer}`"),
             )
@@ -87,7 +88,7 @@ fn clauses(linked: &Linked<'_>, held: &SuspendedWait) -> (EcoString, EcoString, 
             let item = linked.imports.get(import).map(|import| &import.place.item);
             let item = item.map_or_else(EcoString::new, |item| eco_format!("{item}"));
             (
-                eco_format!("`{consumer}` uses the source {item}"),
+                message!("`{consumer}` uses the source {item}"),
                 "it never produces an artifact".into(),
                 eco_format!("remove `suspend: true` from {item}"),
             )

@@ -10,6 +10,7 @@ use validation::internal::is_slip;
 use crate::compat::legacy;
 use crate::framework::package_advice::PackageAdvice;
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, nearest, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -79,7 +80,7 @@ fn report(
         .collect();
     users.dedup();
 
-    let message = eco_format!(
+    let message = message!(
         "no component installs {} for {} in API group `{group}`, which {} {}",
         if kinds.len() == 1 {
             "the CRD"

@@ -9,6 +9,7 @@ use model::{RenderedEntrypoint, Unreached, UnreachedFile};
 
 use crate::advice::fix::entries;
 use crate::compat::legacy;
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -92,7 +93,7 @@ fn look(
         _ => directory.into(),
     };
 
-    let message = eco_format!("no Kustomization applies {place}{}", contents(files));
+    let message = message!("no Kustomization applies {place}{}", contents(files));
     let mut report = sink.report([ROOT], message).key(key).at(first.span);
     if files.len() > 1 && !(added.is_some() && *whole) {
         for file in files.iter().take(MAX_LISTED) {

@@ -7,6 +7,7 @@ use link::{CrdExport, Linked, apply_policy};
 use model::Object;
 use yaml::Node;
 
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -61,7 +62,7 @@ fn report(
         0 => EcoString::new(),
         more => eco_format!(" and {}", phrases::count(more, "other object")),
     };
-    let message = eco_format!(
+    let message = message!(
         "{}{more} of `{}` {} `{}`, which the CRD does not serve",
         phrases::object(&first.identity),
         linked.name(component),

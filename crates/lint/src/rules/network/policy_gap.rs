@@ -5,6 +5,7 @@ use link::{Deployed, InferredNetwork, Linked};
 use netpol::{Connection, Denial, Evaluator, Peer, UnusedRule};
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -85,7 +86,7 @@ fn report_denied(
     let mut report = sink
         .report(
             [first.owner()],
-            eco_format!("traffic from {from} to {to} on {ports} is denied"),
+            message!("traffic from {from} to {to} on {ports} is denied"),
         )
         .key(first.identity())
         .object(first.identity())
@@ -112,7 +113,7 @@ fn report_denied(
 
 fn report_unused(rule: &UnusedRule, policy: Deployed<'_>, sink: &mut Sink<'_>) {
     let field = eco_format!("spec.{}[{}]", rule.direction.field(), rule.index);
-    let message = eco_format!(
+    let message = message!(
         "no known connection uses `{field}` of {}",
         phrases::object(policy.identity())
     );

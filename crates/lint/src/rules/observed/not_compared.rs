@@ -4,6 +4,7 @@ use ecow::eco_format;
 use link::Linked;
 use observed::State;
 
+use crate::message::message;
 use crate::query::cluster::Observed;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -54,7 +55,7 @@ fn only_in_repository(
     let mut report = sink
         .report(
             [at],
-            eco_format!("`{name}` is in the repository but not in the cluster"),
+            message!("`{name}` is in the repository but not in the cluster"),
         )
         .key(&name)
         .at(component.span());
@@ -86,7 +87,7 @@ fn only_in_cluster(linked: &Linked<'_>, observed: &Observed<'_>, sink: &mut Sink
         let mut report = sink
             .report_key(
                 key,
-                eco_format!("`{key}` is in the cluster but not in the repository"),
+                message!("`{key}` is in the cluster but not in the repository"),
             )
             .key(FindingKey::new([key]))
             .detail_at("listed in the cluster state here", state.span);

@@ -6,6 +6,7 @@ use observed::State;
 
 use crate::compat::legacy;
 use crate::finding::Diagnostic;
+use crate::message::message;
 use crate::query::cluster::Observed;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -53,7 +54,7 @@ fn report(linked: &Linked<'_>, observed: &Observed<'_>, finding: &Diagnostic, si
     let mut report = sink
         .report(
             ready.iter().copied(),
-            eco_format!(
+            message!(
                 "{names} {is} ready in the cluster, although {} ({}) predicts a failure",
                 finding.rule,
                 finding.name

@@ -7,6 +7,7 @@ use link::Linked;
 use model::SourceKey;
 
 use crate::compat::legacy;
+use crate::message::message;
 use crate::query::cascade::CascadingFailures;
 use crate::query::cluster::Observed;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
@@ -74,7 +75,7 @@ fn report(
     let mut report = sink
         .report(
             components.iter().copied(),
-            eco_format!(
+            message!(
                 "{names} {is} not ready in the cluster ({reason}), and no finding explains why"
             ),
         )

@@ -8,6 +8,7 @@ use crate::advice::dependency;
 use crate::finding::Proposal;
 use crate::framework::grouping::Grouping;
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -91,20 +92,20 @@ fn report(
     };
 
     let (name, other) = (linked.name(object.owner()), linked.name(server.owner()));
-    let message = eco_format!(
+    let message = message!(
         "`{name}` applies {} without waiting for the admission webhook of `{other}`",
         phrases::object(object.identity())
     );
 
     let configuration = match linked.deployed(window.configuration) {
         Some(found) if found.id == server.id => {
-            eco_format!(
+            message!(
                 "{} registers a webhook at run time that",
                 phrases::object(found.identity())
             )
         }
         Some(found) if found.identity().kind == "ClusterPolicy" => {
-            eco_format!("the webhook for the policies of `{}`", found.component.key)
+            message!("the webhook for the policies of `{}`", found.component.key)
         }
         found => found
             .map(|it| phrases::object(it.identity()))
@@ -189,7 +190,7 @@ fn remedy(
             phrases::object(server.identity())
         )
     } else {
-        phrases::join(&edits)
+        phrases::join(&edits).text()
     };
     (help, fix)
 }

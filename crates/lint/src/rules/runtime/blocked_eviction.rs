@@ -1,12 +1,12 @@
 //! FL-R039: a PodDisruptionBudget never allows an eviction.
 
-use ecow::eco_format;
 use kubeapi::internal::selector::matches;
 use kubeapi::internal::workload::known;
 use link::{Deployed, Linked};
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation};
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -60,7 +60,7 @@ fn derive(linked: &Linked<'_>, budget: Deployed<'_>, facts: &mut Facts) {
         });
         facts.require(&["overlap"], other.is_none(), || {
             let other = other.unwrap_or(budget);
-            let message = eco_format!("{} and `{}` select the same pods", name(), other.identity().name);
+            let message = message!("{} and `{}` select the same pods", name(), other.identity().name);
             Violation::new(Basis::Inferred, selector, message)
                 .note_at("a drain of their node never ends (\"This pod has more than one PodDisruptionBudget\")", other.span(&["spec", "selector"]))
                 .help("remove one budget, or narrow its selector")
@@ -102,7 +102,7 @@ fn derive(linked: &Linked<'_>, budget: Deployed<'_>, facts: &mut Facts) {
         let is_deliberate = field == "maxUnavailable" || value.as_str() == Some("100%");
         let basis = if is_scaled || is_deliberate { Basis::Inferred } else { Basis::Decided };
         let count = phrases::count(usize::try_from(replicas.unwrap_or(0)).unwrap_or(0), "replica");
-        let message = eco_format!("{} allows no eviction of {}, which has {count}", name(), workload());
+        let message = message!("{} allows no eviction of {}, which has {count}", name(), workload());
         Violation::new(basis, value, message)
             .note("a drain of its node never ends (\"Cannot evict pod as it would violate the pod's disruption budget\")")
             .help("use `maxUnavailable: 1`, or run more replicas")

@@ -8,6 +8,7 @@ use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation, describe};
 use crate::checks::refusals::Refusals;
+use crate::message::message;
 use crate::query::{mentions, storage};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
@@ -87,7 +88,7 @@ fn check_runtime_paths(it: &LinkedContainer<'_>, facts: &mut Facts) {
         };
 
         facts.require(&[&it.container.name, field], problem.is_none(), || {
-            let message = eco_format!(
+            let message = message!(
                 "the `{field}` of {} {}",
                 describe(it),
                 problem.unwrap_or_default()
@@ -125,7 +126,7 @@ fn check_metadata_in_path(it: &LinkedContainer<'_>, mount: &Mount, facts: &mut F
 
         let is_set = it.pod.template.path(&["metadata", field, key]).is_some();
         facts.require(&[&it.container.name, "fieldRef", key], is_set, || {
-            let message = eco_format!(
+            let message = message!(
                 "{} needs `{key}` in its {field} for `subPathExpr`",
                 describe(it)
             );
@@ -149,7 +150,7 @@ fn check_sub_path(it: &LinkedContainer<'_>, mount: &Mount, refusals: &Refusals, 
                     Violation::new(
                         Basis::Decided,
                         value,
-                        eco_format!(
+                        message!(
                             "{} has no value for `$({name})` in `subPathExpr`",
                             describe(it)
                         ),
@@ -168,7 +169,7 @@ fn check_sub_path(it: &LinkedContainer<'_>, mount: &Mount, refusals: &Refusals, 
     let key = [&it.container.name, "subPath", &mount.path];
     if path.contains("$(") {
         return facts.require(&key, false, || {
-            let message = eco_format!("{} has a variable in `subPath: {path}`", describe(it));
+            let message = message!("{} has a variable in `subPath: {path}`", describe(it));
             Violation::new(Basis::Decided, value, message)
                 .note("the kubelet creates a directory with this literal name")
                 .help("use `subPathExpr`; data that was written so far stays in the old directory")
@@ -182,7 +183,7 @@ fn check_sub_path(it: &LinkedContainer<'_>, mount: &Mount, refusals: &Refusals, 
     facts.require(&key, files.contains(&absolute(path)), || {
         let is_optional = volume.sources.iter().any(|it| it.is_optional());
         let basis = if is_optional { Basis::Guessed } else { Basis::Decided };
-        let message = eco_format!("{} mounts `{path}`, which the volume `{}` does not have", describe(it), volume.name);
+        let message = message!("{} mounts `{path}`, which the volume `{}` does not have", describe(it), volume.name);
         Violation::new(basis, value, message)
             .note("the kubelet mounts an empty directory instead; over a file, the container cannot start (\"not a directory\")")
             .help(eco_format!("add the key, or use one of {}", phrases::list(&names(files))))
@@ -314,7 +315,7 @@ fn check_mount_point(it: &LinkedContainer<'_>, mount: &Mount, facts: &mut Facts)
     facts.require(&key, problem.is_none(), || {
         let (basis, problem, symptom) = problem.unwrap_or((Basis::Guessed, "".into(), ""));
         let path = value.as_str().unwrap_or_default();
-        Violation::new(basis, value, eco_format!("{} mounts `{path}`, {problem}", describe(it)))
+        Violation::new(basis, value, message!("{} mounts `{path}`, {problem}", describe(it)))
             .note(eco_format!("the container cannot start (\"{symptom}\")"))
             .help("use a directory of its own, mount each file with `subPath`, or combine the sources in a `projected` volume")
     });
@@ -337,7 +338,7 @@ fn check_read_only_claims(linked: &Linked<'_>, it: &LinkedContainer<'_>, facts: 
             .filter(|it| it.as_bool() == Some(true));
         let fails = flag.is_some() && storage::stays_empty(linked, it.owner, claim);
         facts.require(&[&it.container.name, "readOnly", &mount.volume], !fails, || {
-            let message = eco_format!("{} mounts a subdirectory of the read-only volume `{}`, which no pod writes", describe(it), mount.volume);
+            let message = message!("{} mounts a subdirectory of the read-only volume `{}`, which no pod writes", describe(it), mount.volume);
             Violation::new(Basis::Inferred, path, message)
                 .note_at("unless the directory exists already, the container cannot start (\"failed to create subPath directory\")", flag.unwrap_or(claim).span)
                 .help("move `readOnly` from the volume to the mount")
@@ -362,7 +363,7 @@ fn check_volume_modes<'a>(linked: &Linked<'a>, it: &LinkedContainer<'a>, facts: 
             let actual = claim.get("volumeMode").map_or(Some("Filesystem"), known);
             facts.require(&[&it.container.name, field, text], actual.map(|it| it == mode), || {
                 let actual = actual.unwrap_or_default();
-                let message = eco_format!("{} has the {actual} volume `{text}` in `{field}`", describe(it));
+                let message = message!("{} has the {actual} volume `{text}` in `{field}`", describe(it));
                 Violation::new(Basis::Decided, name, message)
                     .note(eco_format!("the pod cannot start (\"has volumeMode {actual}, but is specified in {field}\")"))
                     .help(eco_format!("list it in `{other}`, or use a claim with `volumeMode: {mode}`"))
@@ -403,7 +404,7 @@ fn check_named_files(it: &LinkedContainer<'_>, facts: &mut Facts) {
                 .any(|other| below(&other.path, &path).is_some())
             {
                 facts.require(&key, files.contains(&inner), || {
-                    let message = eco_format!(
+                    let message = message!(
                         "{} names `{written}`, which the volume `{}` does not have",
                         describe(it),
                         mount.volume
@@ -430,7 +431,7 @@ fn check_named_files(it: &LinkedContainer<'_>, facts: &mut Facts) {
                 .and_then(|it| it.mode)
             {
                 facts.require(&[&it.container.name, "mode", &path], can_read(it, mode), || {
-                    let message = eco_format!("the user of {} cannot read `{written}`", describe(it));
+                    let message = message!("the user of {} cannot read `{written}`", describe(it));
                     Violation::new(Basis::Inferred, mode, message)
                         .note("the file belongs to root (\"permission denied\")")
                         .help("set `fsGroup` in the pod's `securityContext`, or use the mode `0444`")

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use ecow::eco_format;
 use link::Linked;
 
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -46,13 +46,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let [one, other, workload] =
             [first, object, target].map(|it| phrases::object(it.identity()));
         let field = ["spec", scaler.kind.target];
-        sink.report_object(
-            object,
-            eco_format!("{one} and {other} both scale {workload}"),
-        )
-        .at(object.span(&field))
-        .detail_at(symptom, first.span(&field))
-        .help("keep one, with the metrics or triggers of both")
-        .done();
+        sink.report_object(object, message!("{one} and {other} both scale {workload}"))
+            .at(object.span(&field))
+            .detail_at(symptom, first.span(&field))
+            .help("keep one, with the metrics or triggers of both")
+            .done();
     }
 }

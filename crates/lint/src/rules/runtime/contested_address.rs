@@ -8,6 +8,7 @@ use link::{Deployed, Linked};
 use yaml::{Node, Span};
 
 use crate::finding::Subject;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -157,7 +158,7 @@ fn report(address: &str, second: &Claim<'_>, first: &Claim<'_>, help: &str, sink
     };
 
     let (one, other) = (second.service, first.service);
-    let message = eco_format!(
+    let message = message!(
         "{} and {} both request {address}",
         phrases::object(one.identity()),
         phrases::object(other.identity())

@@ -7,6 +7,7 @@ use yaml::Node;
 
 use crate::finding::Subject;
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -97,7 +98,7 @@ fn report(target: Deployed<'_>, path: &str, writer: &str, severity: Severity, si
     let field = path.replace(".*", "[]");
     sink.report_object(
         target,
-        eco_format!(
+        message!(
             "{} sets `{field}`, which {writer} also writes",
             phrases::object(target.identity())
         ),
@@ -192,9 +193,7 @@ fn check_vertical_autoscalers(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             );
             sink.report_object(
                 target,
-                eco_format!(
-                    "{name} sets `resources.requests`, which {writer} overrides in its pods"
-                ),
+                message!("{name} sets `resources.requests`, which {writer} overrides in its pods"),
             )
             .key("resources")
             .severity(Severity::Info)

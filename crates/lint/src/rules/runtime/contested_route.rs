@@ -8,6 +8,7 @@ use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
 
 use crate::finding::Subject;
+use crate::message::message;
 use crate::query::ingress::{class_name, ingress_classes};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -213,7 +214,7 @@ fn report(
     };
 
     let (one, other) = (second.object, first.object);
-    let message = eco_format!(
+    let message = message!(
         "{} and {} both claim `{url}`",
         phrases::object(one.identity()),
         phrases::object(other.identity())

@@ -7,6 +7,7 @@ use model::Object;
 use yaml::Node;
 
 use crate::checks::broken_reference::target_key;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -129,7 +130,7 @@ fn report(
         )
     };
 
-    let message = eco_format!("{} is {verb} by {}", target.item, phrases::join(&names));
+    let message = message!("{} is {verb} by {}", target.item, phrases::join(&names));
     let mut report = sink
         .report(
             writers.iter().rev().map(|(_, export)| export.component),

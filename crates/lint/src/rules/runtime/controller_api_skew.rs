@@ -7,6 +7,7 @@ use ecow::{EcoString, eco_format};
 use link::Linked;
 use model::Spec;
 
+use crate::message::message;
 use crate::query::installed::{self, Installed};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
@@ -100,7 +101,7 @@ fn report(
     let names = apis
         .iter()
         .map(|it| eco_format!("{} `{}`", it.kind, it.version));
-    let message = eco_format!(
+    let message = message!(
         "{name} {} uses {}, which the CRDs of `{group}` do not serve",
         installed.release,
         phrases::join(&names.collect::<Vec<_>>()),

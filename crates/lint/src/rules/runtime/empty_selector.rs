@@ -9,6 +9,7 @@ use yaml::{Node, Span};
 use crate::advice::correction::{Correction, Site, Witnesses};
 use crate::advice::misspelt_name::context;
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
 pub(crate) const RULE: Rule = Rule {
@@ -99,7 +100,7 @@ fn check_selector(
         return;
     }
 
-    let message = eco_format!(
+    let message = message!(
         "{} selects no {target} with {}",
         phrases::object(object.identity()),
         phrases::list(&labels)

@@ -3,6 +3,7 @@
 use ecow::eco_format;
 use link::{Event, Linked, Phase, is_hook};
 
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -53,7 +54,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         } else {
             ""
         };
-        let message = eco_format!(
+        let message = message!(
             "{role}{} needs {}, which Helm {timing}",
             phrases::object(consumer.identity()),
             conflict.resource

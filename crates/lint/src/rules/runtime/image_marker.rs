@@ -6,6 +6,7 @@ use model::internal::MarkerFault;
 use model::{IgnoredInput, IgnoredReason};
 
 use crate::advice::correction::{Correction, Site, Witnesses};
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -29,12 +30,12 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
         let subject = match fault {
             MarkerFault::Malformed => "this image policy marker".into(),
-            _ => eco_format!("marker `{}`", input.name),
+            _ => message!("marker `{}`", input.name),
         };
 
         let components = input.components.iter().map(|id| id.index());
         let mut report = sink
-            .report(components, eco_format!("{subject} {problem}"))
+            .report(components, message!("{subject} {problem}"))
             .key(FindingKey::new([&input.file, &input.name]))
             .at(input.span)
             .detail(match fault {

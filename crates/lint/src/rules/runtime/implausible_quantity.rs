@@ -1,6 +1,5 @@
 //! FL-R037: a quantity has the wrong unit.
 
-use ecow::eco_format;
 use kubeapi::internal::quantity::Quantity;
 use kubeapi::internal::workload::known;
 use link::{Deployed, Linked};
@@ -8,6 +7,7 @@ use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation};
 use crate::checks::refusals::Refusals;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
 pub(crate) const RULE: Rule = Rule {
@@ -122,7 +122,7 @@ fn check_quantity(object: Deployed<'_>, key: [&str; 3], value: &Node, facts: &mu
 
     facts.require(&key, !is_wrong, || {
         let owner = phrases::object(object.identity());
-        let message = eco_format!("`{name}: {text}` in the `{field}` of {owner} counts {meaning}");
+        let message = message!("`{name}: {text}` in the `{field}` of {owner} counts {meaning}");
         let effect = match (is_bytes, field) {
             (false, "requests") => "no node has that many (\"Insufficient cpu\")",
             (true, "limits" | "emptyDir") => {

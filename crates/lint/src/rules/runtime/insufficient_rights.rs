@@ -6,6 +6,7 @@ use link::{ApiRequest, Event, Linked, Phase, field_span};
 
 use crate::advice::premise::Premise;
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::{Message, message};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -44,7 +45,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             linked.name(at),
             eco_format!("{}/{}", component.key.namespace, denial.account),
         );
-        let message = eco_format!(
+        let message = message!(
             "`{name}` impersonates ServiceAccount `{account}`, which lacks permissions for {}",
             phrases::list(&resources)
         );
@@ -120,7 +121,7 @@ fn explain(linked: &Linked<'_>, request: &ApiRequest) -> EcoString {
             linked
                 .world
                 .object(*role)
-                .map_or_else(EcoString::new, |it| phrases::object(&it.identity))
+                .map_or_else(Message::default, |it| phrases::object(&it.identity))
         ),
     }
 }

@@ -4,13 +4,13 @@ use std::borrow::Cow;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use catalog::internal::Syntax;
-use ecow::eco_format;
 use link::internal::{self, resource};
 use link::{Deployed, Linked};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{Node, Step};
 
 use crate::checks::facts::{self, Basis, Facts, Violation};
+use crate::message::message;
 use crate::query::syntax;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
@@ -200,7 +200,7 @@ fn check_string(
             || error.offset.is_some() && words::DIALECTS.matches(line)
             || model::internal::has_placeholder(&text) && basis == Basis::Decided;
 
-        let message = eco_format!(
+        let message = message!(
             "`{field}` of {} is not {}",
             phrases::object(object.identity()),
             syntax::name(syntax)

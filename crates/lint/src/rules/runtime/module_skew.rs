@@ -6,6 +6,7 @@ use ecow::{EcoString, eco_format};
 use link::Linked;
 use yaml::Span;
 
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -73,7 +74,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 &installer.tag,
             );
 
-            let message = eco_format!(
+            let message = message!(
                 "`{name}` is built against `{path}` {required}, but `{other}` installs its CRDs from {tag}"
             );
             sink.report([at, installer.component], message)

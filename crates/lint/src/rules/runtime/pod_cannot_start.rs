@@ -11,6 +11,7 @@ use crate::advice::premise::Premise;
 use crate::checks::facts::{self, Basis, Facts, Violation, describe};
 use crate::finding::Subject;
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -156,7 +157,7 @@ fn report(workload: Deployed<'_>, refusal: &Refusal, text: EcoString, sink: &mut
     let name = phrases::object(workload.identity());
     sink.report_object(
         workload,
-        eco_format!("container `{}` of {name} {problem}", refusal.container),
+        message!("container `{}` of {name} {problem}", refusal.container),
     )
     .key(&refusal.container)
     .key(key)
@@ -198,7 +199,7 @@ fn check_sysctls(workload: Deployed<'_>, pod: &Node, facts: &mut Facts) {
                 Violation::new(
                     basis,
                     field,
-                    eco_format!("{workload} sets the unsafe sysctl `{name}`"),
+                    message!("{workload} sets the unsafe sysctl `{name}`"),
                 )
                 .note("the kubelet rejects its pods (\"SysctlForbidden\")")
                 .help(help)
@@ -219,7 +220,7 @@ fn check_programs(it: &LinkedContainer<'_>, facts: &mut Facts) {
         let is_word = !program.is_empty() && !program.contains(char::is_whitespace)
             || program.contains(":\\");
         facts.require(&[&it.container.name, field], is_word, || {
-            let message = eco_format!(
+            let message = message!(
                 "the first item in `{field}` of {} is not the name of a program",
                 describe(it)
             );
@@ -238,7 +239,7 @@ fn check_programs(it: &LinkedContainer<'_>, facts: &mut Facts) {
                 mode.map(|it| it & 0o111 != 0),
                 || {
                     let message =
-                        eco_format!("{} runs `{program}`, which is not executable", describe(it));
+                        message!("{} runs `{program}`, which is not executable", describe(it));
                     Violation::new(Basis::Decided, value, message)
                         .note("the command fails (\"permission denied\")")
                         .help(eco_format!(

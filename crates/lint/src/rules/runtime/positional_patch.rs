@@ -8,6 +8,7 @@ use model::Component;
 use yaml::Node;
 
 use crate::framework::grouping::Grouping;
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, words};
 
 pub(crate) const RULE: Rule = Rule {
@@ -62,12 +63,12 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for ((file, pointer), (span, severity, users)) in found {
         // Appending is harmless, so the message names the index before it.
         let message = match pointer.strip_suffix("/-").and_then(last_element) {
-            Some(element) => eco_format!(
+            Some(element) => message!(
                 "JSON patch path `{pointer}` appends inside `{element}`, which is another element if that list changes"
             ),
-            None => eco_format!(
-                "JSON patch path `{pointer}` selects another element if the list changes"
-            ),
+            None => {
+                message!("JSON patch path `{pointer}` selects another element if the list changes")
+            }
         };
 
         sink.report(users, message)

@@ -4,6 +4,7 @@ use ecow::eco_format;
 use link::Linked;
 
 use crate::advice::premise::Premise;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -25,7 +26,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             continue;
         };
 
-        let message = eco_format!(
+        let message = message!(
             "{} omits {}, which {} requires",
             phrases::object(workload.identity()),
             phrases::list(&violation.missing),

@@ -10,6 +10,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Node;
 
 use crate::finding::Subject;
+use crate::message::message;
 use crate::query::ingress::{class_name, ingress_classes};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, Status, phrases};
 
@@ -59,7 +60,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
         let refusal = &controller.refuses[rank];
         let owner = phrases::object(object.identity());
-        let message = eco_format!(
+        let message = message!(
             "{} refuses the {} `{field}` of {owner}",
             controller.name,
             refusal.name

@@ -6,6 +6,7 @@ use ecow::eco_format;
 use link::{Autoscaler, Backend, Deployed, Linked};
 use yaml::Node;
 
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -66,7 +67,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         );
         sink.report_object(
             server,
-            eco_format!("{name} has one pod and serves a fail-closed webhook for {count}"),
+            message!("{name} has one pod and serves a fail-closed webhook for {count}"),
         )
         .severity(if builtin < MANY {
             Severity::Info

@@ -1,9 +1,9 @@
 //! FL-R020: a rolling update waits for a volume that the old pod still uses.
 
-use ecow::eco_format;
 use link::Linked;
 
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::query::storage::{exclusive_claims, keeps_old_pods};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -27,7 +27,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             continue;
         };
 
-        let message = eco_format!(
+        let message = message!(
             "{} uses rolling updates with the {mode} claim `{}`",
             phrases::object(deployment.identity()),
             claim.identity().name

@@ -10,6 +10,7 @@ use crate::advice::correction::{self, Witnesses, distinct, written};
 use crate::advice::misspelt_name::{self, context, is_in_use};
 use crate::checks::broken_reference::target_key;
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::query::values_location::in_values;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -70,7 +71,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             ),
         };
 
-        let message = eco_format!(
+        let message = message!(
             "{} names {kind} `{name}`, which {problem}",
             phrases::object(&user.identity)
         );

@@ -7,6 +7,7 @@ use link::{Linked, items_at, nearest};
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation, describe};
+use crate::message::message;
 use crate::query::mentions::{self, is_variable_name};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, words};
 
@@ -90,7 +91,7 @@ fn check_references(it: &LinkedContainer<'_>, value: &Node, defined: usize, fact
             let violation = Violation::new(
                 basis,
                 value,
-                eco_format!("{} uses `$({name})` {problem}", describe(it)),
+                message!("{} uses `$({name})` {problem}", describe(it)),
             )
             .word(name)
             .note("the kubelet leaves the text as it is");
@@ -167,7 +168,7 @@ fn check_shell_syntax(it: &LinkedContainer<'_>, facts: &mut Facts) {
             let is_variable =
                 is_own || is_word && (name.contains('_') || words::AMBIENT_VARIABLES.matches(name));
             facts.require(&[&container.name, written], !is_variable, || {
-                let message = eco_format!("no shell expands `{written}` in {}", describe(it));
+                let message = message!("no shell expands `{written}` in {}", describe(it));
                 let is_fixable = index < expanded
                     && it.has_variable(name) != Some(false)
                     && !words::AMBIENT_VARIABLES.matches(name);
@@ -228,7 +229,7 @@ fn check_scripts(it: &LinkedContainer<'_>, facts: &mut Facts) {
                     Basis::Guessed
                 };
 
-                let message = eco_format!(
+                let message = message!(
                     "{} does not set `{name}`, which {} expands",
                     describe(it),
                     mentions::describe(&setting)

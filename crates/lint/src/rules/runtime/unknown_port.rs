@@ -8,6 +8,7 @@ use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation, describe};
 use crate::checks::refusals::Refusals;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -44,7 +45,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 || {
                     let name = port.as_str().unwrap_or_default();
                     let message =
-                        eco_format!("{} has no port `{name}` for its `{handler}`", describe(it));
+                        message!("{} has no port `{name}` for its `{handler}`", describe(it));
                     Violation::new(Basis::Decided, port, message)
                     .note("the kubelet cannot run it, so it has no effect")
                     .help("use the port's number, or a name from the `ports` of the same container")
@@ -112,7 +113,7 @@ fn check_service(
             &[number, protocol(entry)],
             (exists || is_known() && !is_superseded).then_some(exists),
             || {
-                let message = eco_format!(
+                let message = message!(
                     "{} targets the {} port `{name}`, which {} does not have",
                     phrases::object(service.identity()),
                     protocol(entry),

@@ -8,6 +8,7 @@ use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation};
 use crate::framework::supersession::{Coverage, Topic};
+use crate::message::message;
 use crate::query::affinity;
 use crate::query::storage::{REQUIRED, exclusive_claims};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
@@ -86,7 +87,7 @@ fn check_claims<'a>(
             }
         };
         facts.require(&["replicas", name], !is_replicated, || {
-            let message = eco_format!("the pods of {} share the {mode} claim `{name}`", phrases::object(workload.identity()));
+            let message = message!("the pods of {} share the {mode} claim `{name}`", phrases::object(workload.identity()));
             let value = workload.field(&["spec", "replicas"]).unwrap_or(value);
             Violation::new(basis, value, message).caused_by(name)
                 .note(symptom)
@@ -115,7 +116,7 @@ fn check_claims<'a>(
             Violation::new(
                 Basis::Inferred,
                 value,
-                eco_format!("{own} shares the {mode} claim `{name}` with {other}"),
+                message!("{own} shares the {mode} claim `{name}` with {other}"),
             )
             .note(symptom)
             .help(
@@ -174,7 +175,7 @@ fn check_node_labels(workload: Deployed<'_>, pod: &Node, facts: &mut Facts) {
             Violation::new(
                 Basis::Decided,
                 value,
-                eco_format!("{owner} requires a node with `{text}`, which Kubernetes does not set"),
+                message!("{owner} requires a node with `{text}`, which Kubernetes does not set"),
             )
             .note("its pods stay Pending (\"didn't match Pod's node affinity/selector\")")
             .help(eco_format!("nodes have {}", phrases::list(intended)))
@@ -192,7 +193,7 @@ fn check_affinity(linked: &Linked<'_>, workload: Deployed<'_>, pod: &Node, facts
         let selector = term.get("labelSelector").filter(|it| !it.is_null());
         let exists = selection == Some(true);
         facts.require(&["podAffinity", &index.to_string()], exists, || {
-            let message = eco_format!(
+            let message = message!(
                 "the required `podAffinity` of {} selects no pod",
                 phrases::object(workload.identity())
             );
@@ -247,9 +248,7 @@ fn check_controllers(linked: &Linked<'_>, workload: Deployed<'_>, pod: &Node, fa
             Violation::new(
                 Basis::Inferred,
                 value,
-                eco_format!(
-                    "{owner} waits for the {what} `{name}`, which nothing else in Git names"
-                ),
+                message!("{owner} waits for the {what} `{name}`, which nothing else in Git names"),
             )
             .note(eco_format!(
                 "without a controller for it, the pods {effect}"

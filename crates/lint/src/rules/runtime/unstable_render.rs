@@ -6,6 +6,7 @@ use model::{Component, Identity, Problem};
 
 use crate::compat::legacy;
 use crate::finding::key::object_name;
+use crate::message::{Message, message};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -30,7 +31,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 continue;
             };
 
-            let names: Vec<EcoString> = objects.iter().map(phrases::object).collect();
+            let names: Vec<Message> = objects.iter().map(phrases::object).collect();
             let severity = if objects.iter().any(breaks_clients) {
                 Severity::Warning
             } else {
@@ -39,7 +40,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             let mut report = sink
                 .report(
                     [at],
-                    eco_format!(
+                    message!(
                         "the chart of `{}` renders {} differently each time",
                         linked.name(at),
                         phrases::join(&names)

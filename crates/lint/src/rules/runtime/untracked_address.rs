@@ -11,6 +11,7 @@ use crate::advice::reference_hints::is_unique;
 use crate::finding::{Proposal, Subject};
 use crate::framework::package_advice::{ADD_DEPENDENCY, PackageAdvice};
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -116,7 +117,7 @@ fn report_missing(
         .filter(is_same)
         .filter_map(|it| written(it.client.component, it.client.object, it.span, &old));
 
-    let message = eco_format!(
+    let message = message!(
         "{} uses `{name}.{namespace}.svc`, but nothing creates that Service",
         phrases::object(client.identity())
     );
@@ -149,7 +150,7 @@ fn report_unordered(
     };
 
     let (name, other) = (linked.name(client), linked.name(server));
-    let message = eco_format!(
+    let message = message!(
         "`{name}` uses the address of {}, but does not wait for `{other}`",
         phrases::object(service.identity())
     );

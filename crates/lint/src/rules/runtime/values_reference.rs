@@ -5,6 +5,7 @@ use link::{Cause, Event, Linked, Phase};
 
 use crate::advice::correction::{Correction, Site, Witnesses};
 use crate::checks::missing_input;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, nearest, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -42,7 +43,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             )
         };
 
-        let message = eco_format!("{source} has no key `{key}`, but `{name}` reads values from it");
+        let message = message!("{source} has no key `{key}`, but `{name}` reads values from it");
         sink.report([found.release], message)
             .key(name)
             .key(eco_format!("{source}"))

@@ -5,6 +5,7 @@ use link::{Backend, BackendFault, Linked};
 
 use crate::advice::premise::Premise;
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -61,7 +62,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let (name, service) = (phrases::object(configuration.identity()), &webhook.service);
         sink.report_object(
             configuration,
-            eco_format!("{name} calls {service}, which {problem}"),
+            message!("{name} calls {service}, which {problem}"),
         )
         .key(eco_format!("{service}"))
         .severity(if webhook.fails_closed {

@@ -7,6 +7,7 @@ use yaml::Node;
 
 use crate::advice::premise::Premise;
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::query::platforms::lacks_platform;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -91,7 +92,7 @@ fn check_container(
     let mut finding = sink
         .report(
             [at],
-            eco_format!("image `{image}` of {} {problem}", phrases::object(identity)),
+            message!("image `{image}` of {} {problem}", phrases::object(identity)),
         )
         .key(identity)
         .key(image)
@@ -143,7 +144,7 @@ fn check_updates(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         sink.report_image(
             object,
             update,
-            eco_format!(
+            message!(
                 "image `{}` of {} does not exist",
                 update.new,
                 phrases::object(object.identity())

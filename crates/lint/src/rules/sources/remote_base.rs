@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use ecow::{EcoString, eco_format};
+use ecow::EcoString;
 use link::Linked;
 use model::Problem;
 use yaml::Span;
 
 use crate::compat::legacy;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -45,7 +46,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let mut report = sink
             .report(
                 users,
-                eco_format!(
+                message!(
                     "remote base `{url}` is fetched on every reconciliation of {}",
                     phrases::list(&names)
                 ),

@@ -10,6 +10,7 @@ use rustc_hash::FxHashMap;
 use yaml::{Node, Span, Value};
 
 use crate::compat::legacy;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -56,7 +57,7 @@ fn gap(linked: &Linked<'_>, what: &str, locations: &[(usize, Span)], sink: &mut 
     components.dedup();
 
     let names = phrases::components(linked, &components);
-    let message = eco_format!("incomplete analysis of {names}: {what}");
+    let message = message!("incomplete analysis of {names}: {what}");
     let mut report = sink
         .report(components.iter().copied(), message)
         .key(legacy::x003_gap(linked, &components, what));
@@ -77,7 +78,7 @@ fn gap(linked: &Linked<'_>, what: &str, locations: &[(usize, Span)], sink: &mut 
 fn too_deep(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for input in &linked.world.ignored_inputs {
         if let IgnoredReason::TooDeep(limit) = input.reason {
-            let message = eco_format!(
+            let message = message!(
                 "`{}` is not rendered, because it is nested more than {limit} levels deep",
                 input.name
             );
@@ -106,7 +107,7 @@ fn unknown_values(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         return;
     }
 
-    let message = eco_format!(
+    let message = message!(
         "{} in {} {} not readable from Git",
         phrases::count(total, "value"),
         phrases::count(found.len(), "component"),

@@ -11,6 +11,7 @@ use yaml::Span;
 
 use crate::advice::unfetched::{describe_unfetched, row};
 use crate::compat::legacy;
+use crate::message::{Message, message};
 use crate::{Evidence, FindingBuilder, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -95,13 +96,13 @@ fn warn<'s, 'a>(
     sink: &'s mut Sink<'a>,
     users: &[usize],
     failure: Option<&Unfetched>,
-    effect: EcoString,
+    effect: Message,
 ) -> FindingBuilder<'s, 'a> {
     let users = users.iter().copied();
     let Some(description) = failure.and_then(describe_unfetched) else {
         return sink.report(users, effect);
     };
-    let report = sink.report(users, description).detail(effect);
+    let report = sink.report(users, description).detail(effect.text());
     match failure.and_then(|it| it.difference.as_ref()) {
         Some(Difference::Credentials(reason) | Difference::Server(reason)) => {
             report.detail(eco_format!("Flux may be able to fetch it: {reason}"))
@@ -132,7 +133,7 @@ fn others(linked: &Linked<'_>, sink: &mut Sink<'_>, reported: &[usize]) {
             continue;
         }
         let (name, address) = (linked.name(at), &failure.address);
-        let effect = eco_format!("{address} is unavailable, so `{name}` is not fully rendered");
+        let effect = message!("{address} is unavailable, so `{name}` is not fully rendered");
         let report = warn(sink, &[at], Some(failure), effect);
         finish(report.key(name).at(failure.span), Some(failure));
     }
@@ -195,7 +196,7 @@ fn remote_bases(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let failure = unfetched(linked.world).find(|it| it.span == span);
         sink.report(
             users.iter().copied(),
-            eco_format!("{names} cannot be built: {reason}"),
+            message!("{names} cannot be built: {reason}"),
         )
         .key(legacy::components(linked, &users))
         .key(legacy::quoted_in(reason))
@@ -219,11 +220,11 @@ fn users<'a>(
     components.filter(move |(_, component)| component.key.kind == kind)
 }
 
-fn describe(key: &SourceKey) -> EcoString {
-    eco_format!("{} `{}/{}`", key.kind, key.namespace, key.name)
+fn describe(key: &SourceKey) -> Message {
+    message!("{} `{}/{}`", key.kind, key.namespace, key.name)
 }
 
-fn names(linked: &Linked<'_>, users: &[usize]) -> EcoString {
+fn names(linked: &Linked<'_>, users: &[usize]) -> Message {
     let names: Vec<EcoString> = users.iter().map(|at| linked.name(*at)).collect();
     phrases::list(&names)
 }
@@ -263,7 +264,7 @@ fn report_missing_content(
         return;
     }
 
-    let message = eco_format!(
+    let message = message!(
         "{} cannot produce an artifact, so {} will not be applied",
         describe(source.key),
         names(linked, &users)
@@ -330,7 +331,7 @@ fn report_missing_chart(
     requests: &[(usize, Span)],
 ) {
     let users: Vec<usize> = requests.iter().map(|(at, _)| *at).collect();
-    let message = eco_format!(
+    let message = message!(
         "chart not found in {}: {reason}, so {} will not be installed",
         describe(source.key),
         names(linked, &users)
@@ -367,9 +368,9 @@ fn report_unavailable(linked: &Linked<'_>, sink: &mut Sink<'_>, gaps: &[Gap<'_>]
     let users = affected_components(gaps);
     let (source_name, names) = (describe(source.key), names(linked, &users));
     let message = if *of_files {
-        eco_format!("{source_name} is unavailable, so {names} could not be rendered")
+        message!("{source_name} is unavailable, so {names} could not be rendered")
     } else {
-        eco_format!("failed to fetch a chart from {source_name}, so {names} could not be rendered")
+        message!("failed to fetch a chart from {source_name}, so {names} could not be rendered")
     };
 
     let failure = users.iter().find_map(|at| failure(linked, *at));
@@ -403,9 +404,9 @@ fn report_shared_failure(
     let failure = users.iter().find_map(|at| failure(linked, *at));
     let (number, names) = (sources.len(), names(linked, &users));
     let mut message =
-        eco_format!("{number} sources are unavailable and {names} could not be rendered");
+        message!("{number} sources are unavailable and {names} could not be rendered");
     if failure.and_then(describe_unfetched).is_none() {
-        message = eco_format!("{reason}, so {message}");
+        message = message!("{reason}, so {message}");
     }
 
     let first = sources.first().map_or(Span::NONE, |source| source.span);

@@ -1,10 +1,10 @@
 //! FL-S006: a key of a substitution source is not a valid variable name.
 
-use ecow::eco_format;
 use link::Linked;
 use model::Problem;
 
 use crate::compat::legacy;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -32,7 +32,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             let component = linked.name(at);
             sink.report(
                 [at],
-                eco_format!(
+                message!(
                     "invalid variable name `{name}` in `{provider}`, so `{component}` cannot be \
                      built"
                 ),

@@ -11,6 +11,7 @@ use yaml::Span;
 
 use crate::advice::correction::{Correction, Site};
 use crate::advice::misspelt_variable::{self, Spellings};
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -94,7 +95,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .iter()
             .flat_map(|(_, _, scope, _)| misspelt_variable::uses(scope, name));
         let object = phrases::object(&used.object);
-        let message = eco_format!("variable `${{{name}}}` in {object} is probably misspelled");
+        let message = message!("variable `${{{name}}}` in {object} is probably misspelled");
         sink.report(users.iter().map(|(at, ..)| *at), message)
             .key(name)
             .object(&used.object)

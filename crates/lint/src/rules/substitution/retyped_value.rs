@@ -10,6 +10,7 @@ use yaml::{Node, Span, Tag};
 
 use crate::compat::legacy;
 use crate::finding::Proposal;
+use crate::message::message;
 use crate::query::field_type::{FieldType, field_type};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -174,12 +175,12 @@ fn report(
 ) {
     let expansion = match retyped.text {
         Some("") => "expands to an empty string".into(),
-        Some(text) => eco_format!("expands to `{text}`"),
+        Some(text) => message!("expands to `{text}`"),
         None => "expands to a value of that type".into(),
     };
     sink.report(
         [at],
-        eco_format!(
+        message!(
             "`{}` in {} of `{}` becomes {}: `{}` {expansion}",
             retyped.field,
             phrases::object(retyped.object),
@@ -296,7 +297,7 @@ fn substitute_values(
             let name = entry.key.text().map_or("", |text| text.as_str());
             sink.report(
                 [at],
-                eco_format!(
+                message!(
                     "`spec.postBuild.substitute.{name}` in {} of `{}` is {kind}, but must be a \
                      string",
                     phrases::object(&object.identity),

@@ -10,6 +10,7 @@ use yaml::{Node, Span, Value};
 use crate::advice::premise::Premise;
 use crate::compat::legacy;
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -173,7 +174,7 @@ fn report(
     let mut report = sink
         .report(
             [at],
-            eco_format!(
+            message!(
                 "{} in {}{more} {are} applied literally, because `{component}` performs no \
                  substitution",
                 phrases::list(&shown),

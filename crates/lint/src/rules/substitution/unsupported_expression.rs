@@ -5,6 +5,7 @@ use link::Linked;
 use model::Problem;
 
 use crate::compat::legacy;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -33,7 +34,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             let mut report = sink
                 .report(
                     [at],
-                    eco_format!(
+                    message!(
                         "Flux cannot expand `{expression}` in {} of `{}`",
                         phrases::object(object),
                         linked.name(at)

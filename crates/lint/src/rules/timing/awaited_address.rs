@@ -1,10 +1,10 @@
 //! FL-T012: a release that waits for the address of a load balancer.
 
-use ecow::eco_format;
 use link::{Linked, field_span};
 use model::{Component, ComponentKind, Identity, Object};
 use yaml::Node;
 
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -46,7 +46,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .iter()
             .filter(|object| needs_address(object));
         for service in services {
-            let message = eco_format!(
+            let message = message!(
                 "`{}` waits for a LoadBalancer address for {} and may time out after {}, \
                  because the repository has no address pool",
                 linked.name(at),

@@ -5,6 +5,7 @@ use link::Linked;
 
 use crate::compat::legacy;
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -38,12 +39,12 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let at_least = if timing.complete { "" } else { "at least " };
     let limit = phrases::duration(allowed);
     let message = match timing.bound {
-        Some(bound) => eco_format!(
+        Some(bound) => message!(
             "the worst-case bootstrap time is {at_least}{}, which exceeds the budget of \
              {limit}",
             phrases::duration(bound)
         ),
-        None => eco_format!(
+        None => message!(
             "the worst-case bootstrap time is unbounded, which exceeds the budget of {limit}"
         ),
     };

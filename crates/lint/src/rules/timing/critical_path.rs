@@ -3,6 +3,7 @@
 use ecow::{EcoString, eco_format};
 use link::{Contribution, Linked, Timing};
 
+use crate::message::{Message, message};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -53,7 +54,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     report.done();
 }
 
-fn message(linked: &Linked<'_>, timing: &Timing) -> EcoString {
+fn message(linked: &Linked<'_>, timing: &Timing) -> Message {
     let end = timing
         .chain
         .last()
@@ -65,9 +66,9 @@ fn message(linked: &Linked<'_>, timing: &Timing) -> EcoString {
     let limit = if timing.complete { "" } else { "at least " };
     match timing.bound {
         Some(_) => {
-            eco_format!("the worst-case bootstrap time is {limit}{time}, ending with `{end}`")
+            message!("the worst-case bootstrap time is {limit}{time}, ending with `{end}`")
         }
-        None => eco_format!(
+        None => message!(
             "the worst-case bootstrap time is {limit}{time} if every HelmRelease installs on \
              its first attempt, ending with `{end}`"
         ),

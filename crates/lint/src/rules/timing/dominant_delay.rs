@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use ecow::eco_format;
 use link::{Contribution, Linked};
 
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -50,7 +51,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             continue;
         }
 
-        let message = eco_format!(
+        let message = message!(
             "`{}` accounts for {}% of the critical path ({} of {})",
             linked.name(component),
             (part * 100.0).round(),

@@ -9,6 +9,7 @@ use model::{Component, Retry};
 use crate::advice::dependency;
 use crate::framework::grouping::Grouping;
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -87,7 +88,7 @@ fn report(
     };
 
     let (name, other) = (linked.name(consumer), linked.name(producer));
-    let message = eco_format!(
+    let message = message!(
         "`{name}` needs resources from `{other}` but does not wait for it, so it may fail and \
          retry"
     );

@@ -8,6 +8,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use schedule::Closure;
 use yaml::Span;
 
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -71,8 +72,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
         let (name, other) = (linked.name(import.component), linked.name(*on));
         let message = match path.as_slice() {
-            [_, _] => eco_format!("`{name}` lists `{other}` twice in `dependsOn`"),
-            _ => eco_format!("`{name}` already depends on `{other}` transitively"),
+            [_, _] => message!("`{name}` lists `{other}` twice in `dependsOn`"),
+            _ => message!("`{name}` already depends on `{other}` transitively"),
         };
         let report = sink
             .report([import.component, *on], message)

@@ -1,11 +1,11 @@
 //! FL-T011: a Job that Flux runs again at each interval.
 
-use ecow::eco_format;
 use link::{Linked, apply_policy};
 use model::{Component, Object, Reference};
 use yaml::Node;
 
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -44,7 +44,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 continue;
             }
 
-            let message = eco_format!(
+            let message = message!(
                 "{} is deleted {} after it finishes, so `{}` runs it again every {}",
                 phrases::object(&object.identity),
                 phrases::duration(ttl),

@@ -9,6 +9,7 @@ use yaml::internal::{Edit, Hop, Operation};
 use crate::advice::dependency;
 use crate::finding::Proposal;
 use crate::framework::grouping::Grouping;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -38,7 +39,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             continue;
         }
 
-        let message = eco_format!(
+        let message = message!(
             "`{}` has no `retryInterval`, so a failure is retried only after {}",
             linked.name(at),
             phrases::duration(interval)

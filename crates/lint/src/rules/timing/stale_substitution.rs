@@ -11,6 +11,7 @@ use yaml::Span;
 
 use crate::advice::dependency;
 use crate::finding::Proposal;
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, Status, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -137,7 +138,7 @@ fn report(
     let namespaces: BTreeSet<_> = reads.iter().map(|read| &read.namespace).collect();
     let what = match namespaces.len() {
         0 | 1 => phrases::object(&object.identity),
-        several => eco_format!(
+        several => message!(
             "{} `{}` (in {several} namespaces)",
             object.identity.kind,
             object.identity.name
@@ -147,10 +148,10 @@ fn report(
     let readers: Vec<usize> = reads.iter().map(|read| read.reader).collect();
     let Some(first) = reads.first() else { return };
     let who = match readers.as_slice() {
-        [one] => eco_format!("`{}` reads", linked.name(*one)),
-        several => eco_format!("{} read", phrases::count(several.len(), "Kustomization")),
+        [one] => message!("`{}` reads", linked.name(*one)),
+        several => message!("{} read", phrases::count(several.len(), "Kustomization")),
     };
-    let message = eco_format!(
+    let message = message!(
         "{who} variables from {what} without depending on `{}`, which applies it, so stale \
          values may be used until the next interval",
         linked.name(producer)

@@ -9,6 +9,7 @@ use yaml::Span;
 
 use crate::compat::legacy;
 use crate::framework::grouping::Grouping;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -122,7 +123,7 @@ fn too_short(
     };
 
     let verb = if is_measured { "took" } else { "can take" };
-    let message = eco_format!("`{name}` times out after {timeout}, but {on} {verb} {takes}");
+    let message = message!("`{name}` times out after {timeout}, but {on} {verb} {takes}");
     let parents = inversions.iter().map(|one| one.parent);
     let mut report = sink
         .report(parents.chain(inversion.component), message)
@@ -192,12 +193,12 @@ fn report_long(
     let key = legacy::t008_long(linked, components, timeout, interval);
     let (timeout, interval) = (phrases::duration(timeout), phrases::duration(interval));
     let message = match components {
-        [one] => eco_format!(
+        [one] => message!(
             "`{}` has a `timeout` of {timeout} but an `interval` of {interval}, so health \
              checks can delay the next reconciliation",
             linked.name(*one)
         ),
-        several => eco_format!(
+        several => message!(
             "{} have a `timeout` of {timeout} but an `interval` of {interval}, so health checks \
              can delay the next reconciliation",
             phrases::components(linked, several)

@@ -6,6 +6,7 @@ use ecow::eco_format;
 use link::{Cause, Import, Linked, Phase, Target};
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::message::message;
 use crate::query::usage::Provided;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -135,7 +136,7 @@ fn add_savings(linked: &Linked<'_>, found: &mut [Unjustified<'_>]) {
 fn report(linked: &Linked<'_>, one: &Unjustified<'_>, sink: &mut Sink<'_>) {
     let (name, other) = (linked.name(one.import.component), linked.name(one.on));
     let message =
-        eco_format!("`{name}` depends on `{other}`, but does not appear to use its resources");
+        message!("`{name}` depends on `{other}`, but does not appear to use its resources");
     let mut report = sink
         .report([one.import.component, one.on], message)
         .key(&name)

@@ -6,6 +6,7 @@ use ecow::{EcoString, eco_format};
 use link::{Cause, Import, Linked, Phase, ProducedBy, Providers, Target};
 use schedule::Closure;
 
+use crate::message::message;
 use crate::query::usage;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -38,7 +39,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         };
 
         let (name, other) = (linked.name(import.component), linked.name(on));
-        let message = eco_format!(
+        let message = message!(
             "`{name}` depends on `{other}`, which reports ready before the required resources \
              exist"
         );

@@ -6,6 +6,7 @@ use link::{Linked, Workers};
 
 use crate::compat::legacy;
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::{Message, message};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -58,15 +59,15 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     }
 }
 
-fn message(pool: &Workers) -> EcoString {
+fn message(pool: &Workers) -> Message {
     let controller = pool.controller;
     match pool.wait {
-        Some(wait) => eco_format!(
+        Some(wait) => message!(
             "queueing for the {} workers of {controller} can add {} to the bootstrap",
             pool.workers,
             phrases::duration(wait)
         ),
-        None => eco_format!(
+        None => message!(
             "components that wait for others can occupy every worker of {controller} \
              (`--concurrent={}`)",
             pool.workers

@@ -9,6 +9,7 @@ use yaml::{Node, Span};
 
 use crate::checks::facts::{self, Basis, Violation};
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::query::change_set::Before;
 use crate::query::connections::Connections;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
@@ -140,7 +141,7 @@ impl<'a> Failure<'a> {
         };
 
         let client = phrases::object(self.client.identity());
-        let message = eco_format!("{client} {}", description.problem);
+        let message = message!("{client} {}", description.problem);
         let violation = if call.written == Written::Secret {
             // The finding must not point at the Secret's value.
             Violation::new(Basis::Inferred, &Node::null(), message).note("a Secret has the address")

@@ -8,6 +8,7 @@ use rustc_hash::FxHashMap;
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation};
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -62,7 +63,7 @@ fn check_template(
         return;
     };
     let violation = |problem: &str| {
-        let message = eco_format!(
+        let message = message!(
             "`{field}` of {} {problem}",
             phrases::object(object.identity())
         );

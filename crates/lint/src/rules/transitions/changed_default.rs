@@ -1,8 +1,7 @@
 //! FL-D033: a new version of a chart changes a default that a release uses.
 
-use ecow::eco_format;
-
 use crate::checks::updates;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -23,7 +22,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
 
         let at = chart.release.index();
         let defaults = phrases::join(&updates::defaults(chart));
-        let message = eco_format!("chart `{}` changes the default {defaults}", chart.name);
+        let message = message!("chart `{}` changes the default {defaults}", chart.name);
         sink.report([at], message)
             .key(change.head.name(at))
             .at(change.head.world.components[at].span())

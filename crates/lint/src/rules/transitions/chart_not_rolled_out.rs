@@ -1,8 +1,8 @@
 //! FL-D011: a chart in Git is edited, and Flux keeps the old package.
 
-use ecow::eco_format;
 use model::internal::ValueChange;
 
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -25,7 +25,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         };
 
         let chart = release.field(&["spec", "chart", "spec", "chart"]);
-        let message = eco_format!(
+        let message = message!(
             "`{}` does not get the edit to its chart or values files, because the version is \
              still {version}",
             release.key

@@ -8,6 +8,7 @@ use transition::internal::{Intermediate, Risk, inactive_risk};
 
 use crate::checks::removal::{data, deletion, first_step};
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -65,7 +66,7 @@ fn report_loss(change: &ChangeSet<'_>, id: ObjectId, risk: Risk, sink: &mut Sink
     let consequence = (!is_volume).then(|| deletion::consequence(old.object).into());
 
     let name = phrases::object(old.identity());
-    let message = eco_format!("{name}{} {}", data::size(old.object), description.problem);
+    let message = message!("{name}{} {}", data::size(old.object), description.problem);
     change
         .report(sink, id.component(), message)
         .key(old.identity())
@@ -149,7 +150,7 @@ fn report_destructive_values(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             continue;
         };
 
-        let message = eco_format!(
+        let message = message!(
             "{} {}",
             phrases::object(new.identity()),
             destruction.because
@@ -176,7 +177,7 @@ fn report_inactive(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         let at = change.head.with_key(&deletion.cause).min();
         let cause = change.head.component(at.unwrap_or(0));
         let name = phrases::object(&deletion.object);
-        sink.report(at, eco_format!("{name} {}", inactive_risk(deletion)))
+        sink.report(at, message!("{name} {}", inactive_risk(deletion)))
             .component(&deletion.owner)
             .key(&deletion.object)
             .object(&deletion.object)

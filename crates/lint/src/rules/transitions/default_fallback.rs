@@ -6,6 +6,7 @@ use ecow::eco_format;
 use model::internal::EditEffect;
 
 use crate::checks::values;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -36,7 +37,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
 
     for (at, settings) in by_release {
         let name = change.head.name(at);
-        let message = eco_format!(
+        let message = message!(
             "`{name}` falls back to the default {}",
             phrases::join(&settings)
         );

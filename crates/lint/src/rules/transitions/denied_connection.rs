@@ -12,6 +12,7 @@ use yaml::{Node, Span, Step};
 use crate::advice::premise::Premise;
 use crate::checks::facts::Basis;
 use crate::finding::Proposal;
+use crate::message::message;
 use crate::query::change_set::Before;
 use crate::query::connections::Connections;
 use crate::{ChangeSet, Evidence, FindingBuilder, FindingSource, Rule, Severity, Sink, phrases};
@@ -85,8 +86,7 @@ fn report_unknown_value(
 
     let [from, to, _] = head.traffic.describe(flow);
     let name = phrases::object(policy.identity());
-    let message =
-        eco_format!("an unknown value in {name} decides whether {from} still reaches {to}");
+    let message = message!("an unknown value in {name} decides whether {from} still reaches {to}");
     sink.report_object(policy, message)
         .at(value.span)
         .help("check the rule against the real value, or keep labels and ports out of Secrets")
@@ -155,7 +155,7 @@ fn report_denied(
     };
     let on = if ports.is_empty() { "" } else { " on " };
     let mut finding = sink
-        .report_object(workload, eco_format!("{from} {verb} reach {to}{on}{ports}"))
+        .report_object(workload, message!("{from} {verb} reach {to}{on}{ports}"))
         .key(from)
         .key(to)
         .key(ports)

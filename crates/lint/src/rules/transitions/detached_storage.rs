@@ -9,6 +9,7 @@ use transition::internal::{Sides, may_hold_data};
 use yaml::Node;
 
 use crate::checks::removal::data::mounted_claims;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -34,7 +35,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             continue;
         };
 
-        let message = eco_format!("{} {problem}", phrases::object(head.identity()));
+        let message = message!("{} {problem}", phrases::object(head.identity()));
         let predecessor = (base.identity() != head.identity())
             .then(|| eco_format!("it replaces {}", phrases::object(base.identity())));
         sink.report_object(head, message)

@@ -7,6 +7,7 @@ use link::Deployed;
 use transition::internal::Sides;
 use yaml::{Node, Span};
 
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -48,7 +49,7 @@ fn check_resource(crd: Sides<Deployed<'_>>, resource: Deployed<'_>, sink: &mut S
 
     let fields: Vec<_> = dropped.keys().collect();
     let name = phrases::object(resource.identity());
-    let message = eco_format!(
+    let message = message!(
         "{name} sets {}, which the new CRD drops",
         phrases::list(&fields)
     );

@@ -1,11 +1,11 @@
 //! FL-D016: a change adds an empty list item, or a list without items.
 
-use ecow::eco_format;
 use link::{Deployed, Linked};
 use rustc_hash::FxHashSet;
 use yaml::{Node, SourceMap, Span, Step};
 
 use crate::checks::facts::{self, Basis, Violation};
+use crate::message::message;
 use crate::query::embedded;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
@@ -118,14 +118,14 @@ fn check_blank(
 
     let violation = match path.last() {
         Some(Step::Index(_)) if !base_has(Node::is_null) => {
-            let message = eco_format!("{owner} gets the empty item `{field}`");
+            let message = message!("{owner} gets the empty item `{field}`");
             Violation::new(Basis::Inferred, value, message)
                 .note("its reader gets a null, an empty string or an entry without fields")
                 .help("fill in the item, or remove its `-`")
         }
         // Removing the last item of a list is deliberate.
         Some(Step::Key(key)) if words::FILLED_LISTS.matches(key) && !base_has(|_| true) => {
-            let message = eco_format!("{owner} gets `{field}` without any item");
+            let message = message!("{owner} gets `{field}` without any item");
             Violation::new(Basis::Inferred, value, message)
                 .help("add its items, indented below it, or remove the key")
         }

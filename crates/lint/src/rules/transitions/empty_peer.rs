@@ -8,6 +8,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use transition::internal::Sides;
 
 use crate::checks::facts::{self, Basis, Violation};
+use crate::message::message;
 use crate::query::connections::Connections;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -55,7 +56,7 @@ fn report_ignored_policies(Connections { base, head, .. }: &Connections<'_>, sin
             continue;
         }
 
-        let message = eco_format!(
+        let message = message!(
             "Cilium ignores all of {}",
             phrases::object(policy.identity())
         );
@@ -108,7 +109,7 @@ fn report_empty_selections(
 
 /// Describes an unchanged selection that has lost its workload.
 fn lost(policy: Deployed<'_>, selection: &Selection<'_>, workload: Deployed<'_>) -> Violation {
-    let message = eco_format!(
+    let message = message!(
         "`{}` of {} no longer selects {}",
         selection.field,
         phrases::object(policy.identity()),
@@ -143,7 +144,7 @@ fn added(
         return None;
     }
 
-    let message = eco_format!(
+    let message = message!(
         "`{}` of {} selects the namespace `{namespace}`, which nothing creates",
         selection.field,
         phrases::object(policy.identity())
@@ -206,7 +207,7 @@ fn without_pods(
     };
 
     let name = phrases::object(policy.identity());
-    let message = eco_format!("`{}` of {name} selects no pod", selection.field);
+    let message = message!("`{}` of {name} selects no pod", selection.field);
     let violation = Violation::new(Basis::Inferred, selection.node, message)
         .note(note)
         .help("correct the labels, or name the namespace of the pods in the same item");

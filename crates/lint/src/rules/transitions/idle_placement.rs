@@ -1,10 +1,10 @@
 //! FL-D043: a change leaves an anti-affinity or spread constraint that selects no pod.
 
-use ecow::eco_format;
 use link::{Deployed, Linked, items_at};
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation};
+use crate::message::message;
 use crate::query::affinity;
 use crate::query::storage::REQUIRED;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
@@ -123,7 +123,7 @@ fn check_term(
         let value = node_label
             .or(labels.first().map(|label| label.value))
             .or(term.get("topologyKey"));
-        let message = eco_format!(
+        let message = message!(
             "`{field}` of {} selects no pod",
             phrases::object(workload.identity())
         );

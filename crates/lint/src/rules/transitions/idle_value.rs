@@ -7,6 +7,7 @@ use model::internal::{EditEffect, Idleness};
 
 use crate::checks::values::{self, Edited};
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -36,7 +37,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
 
     for ((_, cause, _), group) in groups {
         let keys: Vec<_> = group.iter().map(|edited| &edited.value.path).collect();
-        let message = eco_format!(
+        let message = message!(
             "{} sets {} without any effect on its objects",
             group[0].name,
             phrases::list(&keys)

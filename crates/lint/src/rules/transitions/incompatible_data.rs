@@ -1,13 +1,13 @@
 //! FL-D035: a program gets a version that cannot open its stored data.
 
 use catalog::internal::VersionConflict;
-use ecow::{EcoString, eco_format};
 use link::Deployed;
 use link::internal::{LinkedContainer, resource};
 use transition::internal::{ImageUpdate, Sides, replaces_pods};
 use yaml::Node;
 
 use crate::checks::updates::{containers, kept_mounts};
+use crate::message::{Message, message};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -48,9 +48,9 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     }
 }
 
-fn message(object: Deployed<'_>, conflict: &VersionConflict) -> EcoString {
+fn message(object: Deployed<'_>, conflict: &VersionConflict) -> Message {
     let name = phrases::object(object.identity());
-    eco_format!("{name} goes {}, but {}", conflict.step, conflict.limit)
+    message!("{name} goes {}, but {}", conflict.step, conflict.limit)
 }
 
 /// Returns the reason why the new image of a container cannot open the data of the old one.

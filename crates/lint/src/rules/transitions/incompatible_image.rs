@@ -8,6 +8,7 @@ use transition::internal::{ImageDescription, ImageUpdate, Sides, Updates};
 use yaml::Node;
 
 use crate::checks::updates::{containers, kept_mounts};
+use crate::message::message;
 use crate::query::platforms::lacks_platform;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -53,7 +54,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         };
         for mismatch in mismatches(change, updates, update, &object.object.node) {
             let name = phrases::object(object.identity());
-            let message = eco_format!("the new image of {name} {}", mismatch.problem);
+            let message = message!("the new image of {name} {}", mismatch.problem);
             sink.report_image(object, update, message)
                 .key(&update.place)
                 .key(mismatch.key)
@@ -403,7 +404,7 @@ fn used_ports(linked: &Linked<'_>, target: &LinkedContainer<'_>) -> Vec<(EcoStri
         for entry in service.items(&["spec", "ports"]) {
             let port = entry.get("targetPort").or(entry.get("port"));
             let port = port.and_then(|port| container.port_number(port));
-            used.extend(port.map(|port| (phrases::object(service.identity()), port)));
+            used.extend(port.map(|port| (phrases::object(service.identity()).text(), port)));
         }
     }
     used

@@ -5,6 +5,7 @@ use link::Deployed;
 use transition::internal::{KEEP, Sides, unapplied_mark};
 
 use crate::checks::removal::annotate_command;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -30,7 +31,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         };
 
         let name = phrases::object(head.identity());
-        let message = eco_format!("`prune: disabled` does not reach the existing {name}");
+        let message = message!("`prune: disabled` does not reach the existing {name}");
         let mark = ["annotations", "labels"]
             .iter()
             .find_map(|field| head.field(&["metadata", field, prune]));

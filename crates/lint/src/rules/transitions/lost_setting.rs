@@ -5,6 +5,7 @@ use model::internal::{ValueChange, display_path};
 
 use crate::finding::Proposal;
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -38,7 +39,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
 
         let (release, key) = (id.index(), display_path(&lost.path));
         let name = change.head.name(release);
-        sink.report([release], eco_format!("`{name}` loses its setting `{key}`"))
+        sink.report([release], message!("`{name}` loses its setting `{key}`"))
             .key(FindingKey::new([&name, &key]))
             .covers([Topic::UnreadValue { release, key }])
             .at(lost.span)

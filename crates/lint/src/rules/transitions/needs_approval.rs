@@ -1,10 +1,10 @@
 //! FL-D041: an update should not merge by itself.
 
 use catalog::internal::Size;
-use ecow::eco_format;
 use rustc_hash::FxHashSet;
 
 use crate::checks::updates;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -29,13 +29,13 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         };
         let unchecked = update.unchecked.is_some().then_some("was not checked");
         let reasons = [size, update.caution, unchecked].into_iter().flatten();
-        let reasons: Vec<_> = reasons.map(Into::into).collect();
+        let reasons: Vec<_> = reasons.collect();
         if reasons.is_empty() || !seen.insert((update.component, update.name.clone())) {
             continue;
         }
 
         let version = update.to.split('@').next().unwrap_or_default();
-        let message = eco_format!(
+        let message = message!(
             "the update of `{}` to `{version}` {}",
             update.name,
             phrases::join(&reasons)

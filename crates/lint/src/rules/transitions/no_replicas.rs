@@ -1,10 +1,10 @@
 //! FL-D039: a change scales a workload to zero, or suspends a CronJob.
 
-use ecow::eco_format;
 use link::Deployed;
 use transition::internal::Sides;
 use yaml::Node;
 
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -29,7 +29,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         };
 
         if is_idle(head) && !is_idle(base) {
-            let message = eco_format!("{} {effect}", phrases::object(head.identity()));
+            let message = message!("{} {effect}", phrases::object(head.identity()));
             sink.report_object(head, message)
                 .at(head.span(&["spec", key]))
                 .done();

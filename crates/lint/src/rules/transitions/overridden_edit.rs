@@ -1,6 +1,5 @@
 //! FL-D027: a patch or another layer of values overwrites an edit.
 
-use ecow::eco_format;
 use kubeapi::internal::workload::{Container, Source};
 use link::{Deployed, Linked};
 use model::internal::EditEffect;
@@ -9,6 +8,7 @@ use transition::internal::Sides;
 use yaml::Node;
 
 use crate::checks::values;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -52,7 +52,7 @@ fn report_overridden_values(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             Some(_) => "a patch or transformer sets it afterwards",
             None => "a stronger layer of values sets it too",
         };
-        let message = eco_format!("the edit to `{}` of {name} has no effect", value.path);
+        let message = message!("the edit to `{}` of {name} has no effect", value.path);
         sink.report_edit(edited, message)
             .detail_at(note, winner)
             .help(HELP)
@@ -88,7 +88,7 @@ fn report_hidden_variables(
         let name = phrases::object(head.identity());
         sink.report_object(
             head,
-            eco_format!("the edit to `{key}` of {name} has no effect"),
+            message!("the edit to `{key}` of {name} has no effect"),
         )
         .key(key)
         .at(entry.value.span)
@@ -147,7 +147,7 @@ fn report_empty_variables(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
                 continue;
             }
 
-            let message = eco_format!(
+            let message = message!(
                 "the empty value of `{}` has no effect on {}",
                 used.name,
                 phrases::object(&used.object)

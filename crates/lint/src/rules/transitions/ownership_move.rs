@@ -11,6 +11,7 @@ use transition::reinstall_reason;
 use crate::checks::removal::deletion::pitfall;
 use crate::checks::removal::{annotate_command, first_step, flux};
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::{Message, message};
 use crate::phrases::{self, omitted, summarise};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink};
 
@@ -155,8 +156,8 @@ fn describe(
     linked: &Linked<'_>,
     old: &Component,
     new: &Component,
-    objects: &str,
-) -> (EcoString, &'static str) {
+    objects: &Message,
+) -> (Message, &'static str) {
     let (from, to) = (&old.key, &new.key);
     if from != to {
         let consequence = match old.release() {
@@ -170,18 +171,18 @@ fn describe(
                  depends on timing"
             }
         };
-        let message = eco_format!("moving {objects} from `{from}` to `{to}` can cause a deletion");
+        let message = message!("moving {objects} from `{from}` to `{to}` can cause a deletion");
         return (message, consequence);
     }
 
     // Within one component, an object can only leave its Helm release.
     match reinstall_reason(old, new) {
         Some(reason) => (
-            eco_format!("changing the {reason} of `{from}` deletes and recreates {objects}"),
+            message!("changing the {reason} of `{from}` deletes and recreates {objects}"),
             "helm-controller uninstalls the old release before it installs the new one",
         ),
         None => (
-            eco_format!("moving {objects} to the chart's `crds/` makes `{from}` delete the CRD"),
+            message!("moving {objects} to the chart's `crds/` makes `{from}` delete the CRD"),
             "Helm deletes what the templates no longer render, and `crds/` is not part of the release",
         ),
     }

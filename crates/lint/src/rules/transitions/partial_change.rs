@@ -15,6 +15,7 @@ use rustc_hash::FxHashMap;
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Violation, describe};
+use crate::message::message;
 use crate::query::mentions;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -190,7 +191,7 @@ fn clients<'a>(
     for service in services.get(&linked.owner.id).into_iter().flatten() {
         let entries = service.items(&["spec", "ports"]);
         for entry in entries {
-            let mut name = phrases::object(service.identity());
+            let mut name = phrases::object(service.identity()).text();
             if entries.len() > 1
                 && let Some(port) = entry.str_at(&["name"])
             {
@@ -218,7 +219,7 @@ fn former_sidecar(old: &LinkedContainer<'_>, new: &LinkedContainer<'_>) -> Optio
         return None;
     }
 
-    let message = eco_format!(
+    let message = message!(
         "{} keeps running in the base, but must now end before the others start",
         describe(new)
     );

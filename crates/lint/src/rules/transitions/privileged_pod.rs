@@ -7,6 +7,7 @@ use kubeapi::internal::workload::{Container, Pod};
 use link::{Deployed, Linked, items_at};
 use yaml::Node;
 
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -28,7 +29,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         }
 
         let name = phrases::object(new.identity());
-        let message = eco_format!("{name} now runs with {}", phrases::list(&gained));
+        let message = message!("{name} now runs with {}", phrases::list(&gained));
         sink.report_object(new, message)
             .at(new.object.node.span)
             .done();

@@ -15,6 +15,7 @@ use crate::checks::removal::deletion::{
 };
 use crate::checks::removal::flux;
 use crate::framework::supersession::Topic;
+use crate::message::{Message, message};
 use crate::phrases::{self, omitted, summarise};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink};
 
@@ -156,7 +157,7 @@ fn report_inactive(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
                 .is_reported(&Topic::InactiveData(identity.clone()))
         });
 
-        let message = eco_format!("{} of `{owner}` may be deleted", summarise(&names));
+        let message = message!("{} of `{owner}` may be deleted", summarise(&names));
         let mut finding = sink
             .report(at, message)
             .component(owner)
@@ -184,7 +185,7 @@ fn generator(identity: &Identity) -> Option<(&str, &str)> {
     (identity.kind == "Secret").then_some((&identity.namespace, name))
 }
 
-fn message(change: &ChangeSet<'_>, ids: &[ObjectId], deleted_with: Option<ObjectId>) -> EcoString {
+fn message(change: &ChangeSet<'_>, ids: &[ObjectId], deleted_with: Option<ObjectId>) -> Message {
     let objects = summarise(&change.names(ids.iter().copied()));
     let first = ids.first();
     let owner = first
@@ -193,10 +194,10 @@ fn message(change: &ChangeSet<'_>, ids: &[ObjectId], deleted_with: Option<Object
     let is_certain = first.is_none_or(|id| !change.transition.doubts.contains_key(id));
 
     match (change.names(deleted_with).first(), is_certain) {
-        (Some(with), true) => eco_format!("deleting {with} also deletes {objects} of `{owner}`"),
-        (Some(with), false) => eco_format!("{objects} of `{owner}` may be deleted with {with}"),
-        (None, true) => eco_format!("`{owner}` deletes {objects}"),
-        (None, false) => eco_format!("`{owner}` may delete {objects}"),
+        (Some(with), true) => message!("deleting {with} also deletes {objects} of `{owner}`"),
+        (Some(with), false) => message!("{objects} of `{owner}` may be deleted with {with}"),
+        (None, true) => message!("`{owner}` deletes {objects}"),
+        (None, false) => message!("`{owner}` may delete {objects}"),
     }
 }
 
@@ -251,7 +252,7 @@ fn report_harmful(change: &ChangeSet<'_>, deletion: &Deletion<'_>, sink: &mut Si
 
     let mut message = message(change, &[old.id], deleted_with);
     if of_flux.is_some() {
-        message.push_str(", a part of Flux");
+        message = message!("{message}, a part of Flux");
     }
 
     let reader = reader.map(|release| {

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use ecow::{EcoString, eco_format};
 use link::Deployed;
 use transition::internal::{Upgrade, is_recreated, may_hold_data, replaces_pods};
 
 use crate::framework::supersession::Topic;
+use crate::message::{Message, message};
 use crate::phrases::{self, omitted, summarise};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink};
 
@@ -60,7 +60,7 @@ fn is_meant_to_last(change: &ChangeSet<'_>, hook: Deployed<'_>) -> bool {
 }
 
 fn report_lasting(hook: Deployed<'_>, sink: &mut Sink<'_>) {
-    let message = eco_format!(
+    let message = message!(
         "the upgrade of `{}` deletes {} and creates it again",
         hook.component.key,
         phrases::object(hook.identity())
@@ -72,9 +72,9 @@ fn report_lasting(hook: Deployed<'_>, sink: &mut Sink<'_>) {
         .done();
 }
 
-fn report_harmless(change: &ChangeSet<'_>, at: usize, names: &[EcoString], sink: &mut Sink<'_>) {
+fn report_harmless(change: &ChangeSet<'_>, at: usize, names: &[Message], sink: &mut Sink<'_>) {
     let release = &change.head.world.components[at];
-    let message = eco_format!(
+    let message = message!(
         "the upgrade of `{}` replaces {} to run its hooks",
         release.key,
         summarise(names)

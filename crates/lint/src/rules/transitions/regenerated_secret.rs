@@ -1,8 +1,8 @@
 //! FL-D031: an upgrade replaces the random values of a Secret.
 
-use ecow::eco_format;
 use transition::internal::regenerated;
 
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -32,7 +32,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         }
 
         let name = phrases::object(secret.identity());
-        let message = eco_format!(
+        let message = message!(
             "the upgrade generates {} of {name} again",
             phrases::list(&keys)
         );

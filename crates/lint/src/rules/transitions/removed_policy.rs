@@ -1,10 +1,10 @@
 //! FL-D038: a change removes a policy that protects what stays.
 
-use ecow::eco_format;
 use link::Deployed;
 use netpol::internal::POLICY_KINDS;
 use transition::internal::Sides;
 
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -53,7 +53,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             continue;
         }
 
-        let message = eco_format!("{} no longer applies", phrases::object(identity));
+        let message = message!("{} no longer applies", phrases::object(identity));
         change
             .report(sink, old.id.component(), message)
             .key(identity)
@@ -97,7 +97,7 @@ fn check_pod_security(namespace: Sides<Deployed<'_>>, sink: &mut Sink<'_>) {
     if let Some(level) = levels.base
         && levels.head < levels.base
     {
-        let message = eco_format!(
+        let message = message!(
             "{} no longer enforces the Pod Security level `{}`",
             phrases::object(namespace.head.identity()),
             LEVELS[level]

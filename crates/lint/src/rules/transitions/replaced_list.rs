@@ -1,9 +1,9 @@
 //! FL-D029: a new list replaces one that it was probably meant to extend.
 
-use ecow::eco_format;
 use model::internal::EditEffect;
 
 use crate::checks::values;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -32,7 +32,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
                 "repeat the items that you still need",
             ),
         };
-        let message = eco_format!(
+        let message = message!(
             "the new `{}` of {} replaces {} from {origin}",
             edited.value.path,
             edited.name,

@@ -5,6 +5,7 @@ use std::cell::LazyCell;
 use ecow::eco_format;
 use transition::internal::Sides;
 
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -31,7 +32,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         }
 
         let from = count.as_i64().map(|count| eco_format!(" from {count}"));
-        let message = eco_format!(
+        let message = message!(
             "{} falls{} to 1 replica, because `replicas` is removed",
             phrases::object(head.identity()),
             from.unwrap_or_default()

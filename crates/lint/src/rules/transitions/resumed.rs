@@ -3,6 +3,7 @@
 use ecow::eco_format;
 use link::field_span;
 
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -22,7 +23,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             continue;
         }
 
-        let message = eco_format!(
+        let message = message!(
             "`{}` is resumed and applies every change since it was suspended",
             component.key
         );

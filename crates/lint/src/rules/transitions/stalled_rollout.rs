@@ -8,6 +8,7 @@ use link::internal::Waiters;
 use transition::internal::Sides;
 
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -63,7 +64,7 @@ fn report(change: &ChangeSet<'_>, at: usize, workload: Deployed<'_>, sink: &mut 
         None => "the health check times out until every pod has been deleted by hand",
     };
 
-    let message = eco_format!(
+    let message = message!(
         "`{}` waits for the new pods of {}, which `OnDelete` does not roll out",
         waiter.key,
         phrases::object(workload.identity())

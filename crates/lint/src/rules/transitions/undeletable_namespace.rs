@@ -4,6 +4,7 @@ use ecow::eco_format;
 use transition::{Fate, Retention};
 
 use crate::checks::removal::deletion::{keep_annotation, pitfall};
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -26,7 +27,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         };
 
         let (owner, identity) = (namespace.component, namespace.identity());
-        let message = eco_format!(
+        let message = message!(
             "`{}` fails to prune {}",
             owner.key,
             phrases::object(identity)

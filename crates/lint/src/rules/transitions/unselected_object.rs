@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use catalog::internal::Selector;
-use ecow::{EcoString, eco_format};
+use ecow::eco_format;
 use link::internal::{self, resource};
 use link::{Deployed, Linked};
 use model::Object;
@@ -12,6 +12,7 @@ use rustc_hash::FxHashSet;
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Violation};
+use crate::message::{Message, message};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
 pub(crate) const RULE: Rule = Rule {
@@ -115,7 +116,7 @@ fn report_unselected(
         note = eco_format!("{note}, which requires `{}`", yaml::to_json(wanted));
     }
 
-    let message = eco_format!(
+    let message = message!(
         "no {} selects {}",
         owner.identity().kind,
         phrases::object(object.identity())
@@ -127,14 +128,14 @@ fn report_unselected(
 }
 
 fn report_empty(Owned { owner, selector }: &Owned<'_>, kind: &str, sink: &mut Sink<'_>) {
-    let message = eco_format!("{} selects no {kind}", phrases::object(owner.identity()));
+    let message = message!("{} selects no {kind}", phrases::object(owner.identity()));
     let violation =
         violation(selector, selector.node(), message).help("correct the labels or the namespace");
     facts::report(sink, *owner, kind, violation);
 }
 
 /// Starts a violation with the effect that the catalog knows of a selector.
-fn violation(selector: &Selector<'_>, value: &Node, message: EcoString) -> Violation {
+fn violation(selector: &Selector<'_>, value: &Node, message: Message) -> Violation {
     let violation = Violation::new(Basis::Inferred, value, message);
     match selector.effect() {
         Some(effect) => violation.note(effect),

@@ -1,8 +1,7 @@
 //! FL-D034: a chart has notes on the versions that an update crosses.
 
-use ecow::eco_format;
-
 use crate::checks::updates;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -20,7 +19,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         let at = chart.release.index();
         let [_, new_version] = &chart.versions;
         for text in chart.notes.iter().filter_map(updates::describe) {
-            sink.report([at], eco_format!("chart `{}` {text}", chart.name))
+            sink.report([at], message!("chart `{}` {text}", chart.name))
                 .key(change.head.name(at))
                 .key(new_version)
                 .at(change.head.world.components[at].span())

@@ -6,6 +6,7 @@ use ecow::{EcoString, eco_format};
 use link::{Deployed, items_at};
 use yaml::Node;
 
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -63,7 +64,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         };
 
         if let Some(gain) = gain {
-            let message = eco_format!("{} {gain}", phrases::object(new.identity()));
+            let message = message!("{} {gain}", phrases::object(new.identity()));
             sink.report_object(new, message)
                 .at(new.object.node.span)
                 .done();

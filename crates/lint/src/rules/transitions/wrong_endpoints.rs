@@ -6,6 +6,7 @@ use link::{Deployed, Linked, service_selector};
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation};
+use crate::message::message;
 use crate::query::storage::keeps_old_pods;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -93,7 +94,7 @@ fn stray_workload(
     workload: Deployed<'_>,
     port: i64,
 ) -> Violation {
-    let message = eco_format!(
+    let message = message!(
         "{} also selects the pods of {}",
         phrases::object(service.identity()),
         phrases::object(workload.identity())
@@ -139,7 +140,7 @@ fn rollout_gap(change: &ChangeSet<'_>, service: Deployed<'_>) -> Option<Violatio
     }
 
     let name = phrases::object(service.identity());
-    let message = eco_format!("the new selector of {name} matches none of the running pods");
+    let message = message!("the new selector of {name} matches none of the running pods");
     let violation = Violation::new(
         Basis::Guessed,
         service.field(&["spec", "selector"])?,

@@ -8,6 +8,7 @@ use yaml::{Node, Span};
 
 use crate::finding::Proposal;
 use crate::framework::grouping::Grouping;
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -47,7 +48,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .filter_map(|id| linked.world.component(*id));
         let is_built = components.all(|it| matches!(it.state, State::Rendered(_)));
         let edits = conversion(document, name, successor).filter(|_| is_built);
-        let message = eco_format!("`{}` uses the deprecated field `{name}`", input.file);
+        let message = message!("`{}` uses the deprecated field `{name}`", input.file);
         sink.report(first, message)
             .key(FindingKey::new([&input.file, name]))
             .at(input.span)

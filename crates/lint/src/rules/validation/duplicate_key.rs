@@ -3,6 +3,7 @@
 use link::Linked;
 use model::IgnoredReason;
 
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -19,7 +20,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for input in &linked.world.ignored_inputs {
         if let IgnoredReason::DuplicateKey(first) = input.reason {
             let components = input.components.iter().map(|id| id.index());
-            sink.report(components, format!("duplicate key `{}`", input.name))
+            sink.report(components, message!("duplicate key `{}`", input.name))
                 .key(FindingKey::new([&input.file, &input.name]))
                 .at(input.span)
                 .detail_at("the first value is silently discarded", first)

@@ -1,6 +1,5 @@
 //! FL-V014: the YAML type of a release's value changes its meaning.
 
-use ecow::eco_format;
 use link::Linked;
 use model::internal::{EditEffect, ValueFault};
 use yaml::Node;
@@ -8,6 +7,7 @@ use yaml::internal::{Edit, Operation};
 
 use crate::checks::values::{edits, problems};
 use crate::finding::Proposal;
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -24,7 +24,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for edited in sink.change().map(edits).unwrap_or_default() {
         if let EditEffect::Misshapen(expected) = edited.value.effect {
             let (name, path) = (&edited.name, &edited.value.path);
-            let message = eco_format!("{name} sets `{path}` where its chart expects {expected}");
+            let message = message!("{name} sets `{path}` where its chart expects {expected}");
             sink.report_edit(&edited, message)
                 .help("give it the shape that it has in the chart's values.yaml")
                 .done();
@@ -50,7 +50,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             };
             sink.report(
                 [at],
-                eco_format!("`{release}` sets `{}` to {effect}", input.name),
+                message!("`{release}` sets `{}` to {effect}", input.name),
             )
             .key(FindingKey::new([&release, &input.name]))
             .at(input.span)

@@ -4,6 +4,7 @@ use link::Linked;
 use model::{IgnoredInput, IgnoredReason};
 
 use crate::advice::correction::{Correction, Site};
+use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, nearest};
 
 pub(crate) const RULE: Rule = Rule {
@@ -21,38 +22,38 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let name = &input.name;
         let (message, note, help) = match &input.reason {
             IgnoredReason::UnknownField(_) => (
-                format!("unknown field `{name}` in a kustomization file"),
+                message!("unknown field `{name}` in a kustomization file"),
                 "kustomize-controller silently drops it",
                 "remove the field, or check its indentation".to_owned(),
             ),
             IgnoredReason::UnmatchedPatch => (
-                format!("patch target `{name}` matches no object"),
+                message!("patch target `{name}` matches no object"),
                 "kustomize silently skips the patch in every build that uses it",
                 "correct the target, or remove the patch".to_owned(),
             ),
             IgnoredReason::UnmatchedImage => (
-                format!("image `{name}` matches no container"),
+                message!("image `{name}` matches no container"),
                 "kustomize silently skips the entry in every build that uses it",
                 "set `name` to the image as the manifests write it, or remove the entry".to_owned(),
             ),
             IgnoredReason::Utf16Document => (
-                "only the first document of this UTF-16 file is applied".to_owned(),
+                "only the first document of this UTF-16 file is applied".into(),
                 "kustomize silently drops the others",
                 "save the file as UTF-8".to_owned(),
             ),
             IgnoredReason::KustomizeGroup { has_spec: true } => (
-                format!("Kustomization `{name}` has the `apiVersion` of a kustomization file"),
+                message!("Kustomization `{name}` has the `apiVersion` of a kustomization file"),
                 "Flux silently drops the object, so nothing under its path is applied or checked",
                 "set `apiVersion: kustomize.toolkit.fluxcd.io/v1`".to_owned(),
             ),
             IgnoredReason::KustomizeGroup { has_spec: false } => (
-                format!("kustomization `{name}` is loaded as a resource"),
+                message!("kustomization `{name}` is loaded as a resource"),
                 "Flux silently drops the object, so its resources and patches have no effect",
                 "name the file `kustomization.yaml`, and list its directory under `resources`"
                     .to_owned(),
             ),
             IgnoredReason::Unidentified => (
-                format!("this {name} has no name or no `apiVersion` once it is rendered"),
+                message!("this {name} has no name or no `apiVersion` once it is rendered"),
                 "Flux silently drops the object",
                 "check that the variables in those fields have a value, and that it is a string"
                     .to_owned(),

@@ -5,6 +5,7 @@ use link::Linked;
 use model::internal::FluxChange;
 use model::{IgnoredInput, IgnoredReason};
 
+use crate::message::{Message, message};
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -81,7 +82,7 @@ fn is_in_chart(change: &FluxChange) -> bool {
 }
 
 /// Returns the message, the consequence and the help. `users` names the components.
-fn describe(affected: &Affected<'_>, users: &str) -> (EcoString, &'static str, EcoString) {
+fn describe(affected: &Affected<'_>, users: &Message) -> (Message, &'static str, EcoString) {
     let name = &affected.input.name;
     let release = match affected.change.release() {
         [major, minor, 0] => format!("{major}.{minor}"),
@@ -89,25 +90,25 @@ fn describe(affected: &Affected<'_>, users: &str) -> (EcoString, &'static str, E
     };
     match affected.change {
         FluxChange::MergedImages(dropped) => {
-            let dropped = dropped.join("` and `");
+            let dropped = format!("`{}`", dropped.join("` and `"));
             (
-                eco_format!("`spec.images` of {users} drops `{dropped}` of image `{name}` before Flux {release}"),
+                message!("`spec.images` of {users} drops {dropped} of image `{name}` before Flux {release}"),
                 "it replaces the whole entry of the kustomization file, so pods run another image than that file names",
-                eco_format!("repeat `{dropped}` in `spec.images`"),
+                eco_format!("repeat {dropped} in `spec.images`"),
             )
         }
         FluxChange::NegativeLength => (
-            eco_format!("Flux before {release} cannot expand `{name}` in {users}"),
+            message!("Flux before {release} cannot expand `{name}` in {users}"),
             "the negative length fails the whole Kustomization (\"slice bounds out of range\")",
             "remove the end with a pattern, as in `${NAME%?}`".into(),
         ),
         FluxChange::LargeChartFile => (
-            eco_format!("Flux before {release} cannot load `{name}` in the chart of {users}"),
+            message!("Flux before {release} cannot load `{name}` in the chart of {users}"),
             "the file exceeds 5 MiB (\"larger than the maximum file size\")",
             "use a chart version with smaller files".into(),
         ),
         FluxChange::RemoteSchema => (
-            eco_format!("Flux {release} may reject the values schema of {users}, which refers to {name}"),
+            message!("Flux {release} may reject the values schema of {users}, which refers to {name}"),
             "since Helm 4.3.3, installs and upgrades fail (\"external schema $ref resolution is not supported\")",
             "use a chart version without the reference, or set `disableSchemaValidation: true` in `spec.install` and `spec.upgrade`".into(),
         ),

@@ -7,6 +7,7 @@ use yaml::Node;
 
 use super::{Place, Revision};
 use crate::checks::facts::{Basis, Violation, describe};
+use crate::message::message;
 use crate::query::mentions;
 
 /// The addresses that one setting binds.
@@ -79,7 +80,7 @@ pub(super) fn moved_to_loopback(old: &Revision<'_>, new: &Revision<'_>) -> Optio
             continue;
         };
 
-        let message = eco_format!(
+        let message = message!(
             "{} makes {} listen only on loopback",
             place.setting,
             describe(&new.linked)
@@ -130,7 +131,7 @@ fn misspelling(old: &Revision<'_>, new: &Revision<'_>, name: &str, port: i64) ->
         return None;
     }
 
-    let message = eco_format!(
+    let message = message!(
         "{} now sets `{}` instead of `{name}`",
         describe(&new.linked),
         typo.name

@@ -8,6 +8,7 @@ use yaml::Node;
 
 use super::Revision;
 use crate::checks::facts::{Basis, Violation, describe};
+use crate::message::message;
 
 /// Whether a mount may provide a path, or a file in that directory.
 fn is_provided(revision: &Revision<'_>, path: &str) -> bool {
@@ -51,7 +52,7 @@ pub(super) fn moved_mount(old: &Revision<'_>, new: &Revision<'_>) -> Option<Viol
             continue;
         }
 
-        let message = eco_format!(
+        let message = message!(
             "{} no longer mounts `{path}`, which {} still names",
             describe(&new.linked),
             place.setting
@@ -115,7 +116,7 @@ pub(super) fn moved_path(old: &Revision<'_>, new: &Revision<'_>) -> Option<Viola
             continue;
         }
 
-        let message = eco_format!(
+        let message = message!(
             "{} of {} now names `{path}`, where nothing is mounted",
             place.setting,
             describe(&new.linked)
@@ -165,7 +166,7 @@ pub(super) fn misspelt_mount(old: &Revision<'_>, new: &Revision<'_>) -> Option<V
             continue;
         }
 
-        let message = eco_format!(
+        let message = message!(
             "{} now mounts its data at `{}`, but no setting moves it from `{}`",
             describe(&new.linked),
             mount.path,

@@ -5,6 +5,7 @@ use yaml::Node;
 
 use super::{Client, Revision, container_port};
 use crate::checks::facts::{Basis, Violation, describe};
+use crate::message::message;
 use crate::phrases;
 
 /// The evidence that a container listens on another port than a client uses.
@@ -34,7 +35,7 @@ pub(super) fn stale_port(old: &Revision<'_>, new: &Revision<'_>) -> Option<Viola
     }
 
     let (Client { port, field }, actual) = first?;
-    let message = eco_format!(
+    let message = message!(
         "{} is called on port {port}, but {} port {}",
         describe(&new.linked),
         actual.source,
