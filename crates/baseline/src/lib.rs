@@ -12,7 +12,6 @@ pub mod internal;
 mod matching;
 mod record;
 mod status;
-mod version1;
 
 pub use fingerprint::fingerprint;
 pub use matching::{Matching, Stale};

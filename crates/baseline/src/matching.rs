@@ -8,11 +8,11 @@ use lint::internal::{Former, former, with_former_root};
 use lint::{Finding, Status};
 use yaml::SourceMap;
 
+use crate::compat::version1;
 use crate::fingerprint::{
     Secrets, build_fingerprints, fingerprint, former_fingerprints, member_fingerprint,
 };
 use crate::record::{Baseline, Entry, Level, Member, directory, members};
-use crate::version1;
 
 /// The maximum number of new members that a note names.
 const MAX_LISTED: usize = 5;

@@ -7,7 +7,7 @@ pub use crate::checks::removal::first_step::first_steps;
 pub use crate::checks::updates::{Update, list as updates};
 pub use crate::checks::values::unread_help;
 pub use crate::compat::former::{FirstError, Former, former, with_former_root};
-pub use crate::compat::message::rename_kustomizations;
+pub use crate::compat::message::{message_of, rename_kustomizations};
 pub use crate::compat::placement::{is_at_removed_line, origin, other_locations, place};
 pub use crate::compat::record::proposals;
 pub use crate::compat::secrets::{hashable, hashable_source};

@@ -4,8 +4,8 @@ use std::collections::{HashMap, HashSet};
 
 use ecow::EcoString;
 use lint::Severity;
+use lint::internal::{Message, PartKind};
 use model::ComponentKey;
-use model::internal::message::{Part, parts};
 
 use crate::order::{compare, position};
 use crate::resolved::{Finding, Report};
@@ -130,7 +130,7 @@ struct SimilarityKey<'a> {
     severity: Severity,
     is_existing: bool,
     /// The cause, or else the message with a constant for the names of its component and object.
-    parts: Vec<Part<'a>>,
+    pattern: Message,
 }
 
 impl<'a> SimilarityKey<'a> {
@@ -144,16 +144,17 @@ impl<'a> SimilarityKey<'a> {
             }
         }
 
-        let generalise = |part| match part {
-            Part::Quoted(name) if subjects.iter().any(|it| it == name) => Part::Quoted("*"),
-            part => part,
-        };
+        // Shards store only the text, and their merged report must equal that of a single run.
         let text = finding.cause.as_ref().unwrap_or(&finding.message);
+        let pattern = Message::from(text.clone()).map_parts(|kind, part| match kind {
+            PartKind::Quoted if subjects.iter().any(|it| it == part) => "*".into(),
+            _ => part.into(),
+        });
         SimilarityKey {
             rule: finding.rule,
             severity: finding.severity,
             is_existing: finding.is_existing(),
-            parts: parts(text).map(generalise).collect(),
+            pattern,
         }
     }
 }

@@ -9,6 +9,7 @@ mod applier;
 mod cache;
 mod cluster;
 mod community;
+mod compat;
 mod composite;
 mod conflicts;
 mod definitions;

@@ -9,6 +9,7 @@ use model::{Component, ComponentId, Object, RenderedEntrypoint};
 use rustc_hash::FxHashMap;
 use yaml::{FileId, Node};
 
+use crate::compat::quoted_names;
 use crate::{Cluster, Diagnostic, inputs};
 
 /// The replacement for a value in a diagnostic.
@@ -53,11 +54,7 @@ fn mask(entrypoint: &RenderedEntrypoint, diagnostic: &mut Diagnostic, secrets: &
         return;
     }
 
-    let quoted = model::internal::message::quoted(&diagnostic.message);
-    let mut names: Vec<_> = quoted
-        .filter(|name| !name.contains(' '))
-        .map(str::to_owned)
-        .collect();
+    let mut names: Vec<_> = quoted_names(diagnostic).map(str::to_owned).collect();
     names.extend(
         entrypoint
             .component(diagnostic.component)

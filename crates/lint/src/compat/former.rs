@@ -4,12 +4,14 @@
 
 use std::cmp::Reverse;
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
 use kubeapi::internal::redact::MASK;
 use model::internal::{FORMER_ROOT, RENAMED_ROOTS, is_renamed_root};
-use model::{ComponentKey, Identity, RenderedEntrypoint};
+use model::{Component, ComponentKey, Identity, Problem, RenderedEntrypoint};
 use yaml::Span;
 
+use super::message::hashed_names;
+use crate::finding::key::object_name;
 use crate::{Finding, Member};
 
 /// Shorter secrets were replaced only as whole words.
@@ -38,6 +40,38 @@ pub struct FirstError {
 /// Returns the former identity of a member, if it had another.
 pub fn former(member: &Member) -> Option<&Former> {
     member.record.former.as_ref()
+}
+
+/// Returns what identified all errors of a build when they were one finding without members.
+pub(crate) fn former_build(component: &Component, first: &Problem) -> Option<Former> {
+    let name = eco_format!("{}", component.key);
+    let (span, object, mut names, message) = match first {
+        Problem::PathMissing { path, span, .. } => {
+            (Some(*span), None, vec![path.clone(), name], "")
+        }
+        Problem::Build { message, span, .. } => {
+            let own = component.object.as_ref().map(|object| object.node.span);
+            (span.or(own), None, vec![name], message.as_str())
+        }
+        Problem::SubstitutedTextInvalid {
+            message,
+            object,
+            span,
+        } => (
+            *span,
+            Some(object.clone()),
+            vec![object_name(object), name],
+            message.as_str(),
+        ),
+        _ => return None,
+    };
+    names.extend(hashed_names(message).into_iter().map(EcoString::from));
+
+    Some(Former::Build(Box::new(FirstError {
+        span,
+        object,
+        names,
+    })))
 }
 
 /// Returns a finding with the name that an implied root once always had, if it involves one with

@@ -8,9 +8,10 @@
 use std::fmt::Display;
 
 use ecow::{EcoString, eco_format};
-use link::{Linked, Timing, Workers};
+use link::{Import, Linked, Timing, Workers};
 use model::Identity;
 
+use super::message::names_in;
 use crate::FindingKey;
 
 macro_rules! frozen {
@@ -37,6 +38,10 @@ pub(crate) fn g002(linked: &Linked<'_>, cycle: &[usize]) -> FindingKey {
         [] => frozen!("components wait for each other: none can become ready"),
         _ => components(linked, cycle),
     }
+}
+
+pub(crate) fn g002_member(import: &Import) -> EcoString {
+    names_in(&import.place.item.to_string())
 }
 
 pub(crate) fn g009_root(kinds: &[(&str, usize)]) -> FindingKey {

@@ -7,6 +7,7 @@
 use ecow::EcoString;
 
 use super::former::Former;
+use super::message::Original;
 use super::placement::{self, Placement};
 use crate::finding::{Diagnostic, Fixability, Proposal};
 use crate::{Finding, Member};
@@ -73,6 +74,7 @@ impl Diagnostic {
             members,
             status: self.status,
         };
+        finding.key.original = Original(self.message);
         if let Some(span) = self.shown_at {
             placement::move_to(&mut finding, span, false);
         }

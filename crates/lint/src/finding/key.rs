@@ -6,7 +6,7 @@ use ecow::{EcoString, eco_format};
 use model::{Identity, SourceKey};
 
 use crate::Finding;
-use crate::compat::message::quoted;
+use crate::compat::message::{Original, hashed_names};
 use crate::compat::secrets::Secrets;
 
 /// The names that distinguish a finding from others of the same rule.
@@ -17,6 +17,7 @@ use crate::compat::secrets::Secrets;
 pub struct FindingKey {
     parts: Vec<Part>,
     pub(crate) secrets: Secrets,
+    pub(crate) original: Original,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,7 +37,7 @@ impl FindingKey {
     fn from_parts(parts: Vec<Part>) -> Self {
         FindingKey {
             parts,
-            secrets: Secrets::default(),
+            ..FindingKey::default()
         }
     }
 
@@ -56,12 +57,12 @@ impl FindingKey {
     /// Returns the names that fingerprints hash. An empty key stands for those in the message.
     pub(crate) fn names<'a>(&'a self, message: &'a str) -> Vec<&'a str> {
         if self.is_empty() {
-            return quoted(message);
+            return hashed_names(message);
         }
 
         let names = self.parts.iter().flat_map(|part| match part {
             Part::Name(name) => vec![name.as_str()],
-            Part::Legacy(text) => quoted(text),
+            Part::Legacy(text) => hashed_names(text),
         });
         names.collect()
     }

@@ -15,7 +15,7 @@ use yaml::{SourceMap, Span};
 
 use crate::Finding;
 use crate::advice::fix;
-use crate::compat::message::quotations;
+use crate::compat::message::{message_of, quotations};
 pub use mask::{SecretMask, is_untyped_document};
 pub use redactor::{Redactor, matcher, with_names_of};
 
@@ -38,15 +38,9 @@ pub fn redact_findings(mut findings: Vec<Finding>, source_map: &SourceMap) -> Ve
         let spans = finding.details.iter().filter_map(|detail| detail.span);
         let spans: Vec<Span> = spans.chain(finding.span).collect();
         for span in spans {
-            let Some(secret_span) = secret_span(span, source_map) else {
-                continue;
-            };
-            let secrets = secrets(finding, &secret_span);
-            for member in &mut finding.members {
-                crate::compat::former::redact(member, &secrets);
+            if let Some(secret_span) = secret_span(span, source_map) {
+                redact(finding, &secret_span);
             }
-            let secrets = Matcher::exact(secrets, MASK);
-            redact(finding, &secrets.sparing(subjects(finding)));
         }
     }
 
@@ -59,10 +53,13 @@ pub fn complete_fixes(finding: &mut Finding, source_map: &SourceMap, redactor: &
     fix::drop_secret(finding, |text| redactor.contains_secret(text));
 }
 
-/// Returns the strings to redact: the text of the span, and any backticked part
-/// of the finding that occurs in the masked part of the span's line.
-fn secrets(finding: &Finding, secret_span: &SecretSpan) -> Vec<String> {
-    let quoted = quotations(finding).filter(|text| secret_span.line.contains(text));
+/// Returns the strings to redact: the text of the span, and each quoted name or value
+/// that occurs in the masked part of the span's line.
+fn secrets<'a>(quoted: impl Iterator<Item = &'a str>, secret_span: &'a SecretSpan) -> Vec<String> {
+    // A long value is cut off.
+    let quoted = quoted
+        .map(|text| text.trim_end_matches('…'))
+        .filter(|text| secret_span.line.contains(text));
     let whole = secret_span.text.trim();
     let variants = [whole, whole.trim_matches(['"', '\''])];
     let variants = variants
@@ -82,16 +79,32 @@ fn subjects(finding: &Finding) -> Vec<String> {
     components.chain(object.map(String::from)).collect()
 }
 
-fn redact(finding: &mut Finding, secrets: &Matcher) {
-    let notes = finding.details.iter_mut().map(|note| &mut note.message);
+fn redact(finding: &mut Finding, secret_span: &SecretSpan) {
+    // Keys hash a value with a backtick in pieces, but the text must not show any piece of it.
+    let in_keys = secrets(quotations(finding), secret_span);
+    let mut in_text = secrets(message_of(finding).quoted(), secret_span);
+    in_text.extend_from_slice(&in_keys);
+
+    for member in &mut finding.members {
+        crate::compat::former::redact(member, &in_keys);
+    }
+    let in_keys = Matcher::exact(in_keys, MASK).sparing(subjects(finding));
     let members = finding.members.iter_mut().map(|member| &mut member.key);
+    replace(members.chain(finding.key.texts_mut()), &in_keys);
+
+    let in_text = Matcher::exact(in_text, MASK).sparing(subjects(finding));
+    let notes = finding.details.iter_mut().map(|note| &mut note.message);
     let texts = notes.chain(&mut finding.help).chain([&mut finding.message]);
-    for text in texts.chain(members).chain(finding.key.texts_mut()) {
+    replace(texts, &in_text);
+    fix::drop_secret(finding, |text| in_text.is_match(text));
+}
+
+fn replace<'a>(texts: impl Iterator<Item = &'a mut EcoString>, secrets: &Matcher) {
+    for text in texts {
         if let Cow::Owned(redacted) = secrets.message(text) {
-            *text = EcoString::from(redacted);
+            *text = redacted.into();
         }
     }
-    fix::drop_secret(finding, |text| secrets.is_match(text));
 }
 
 /// A span inside a Secret's value.

@@ -5,10 +5,10 @@ use rustc_hash::FxHashSet;
 use yaml::{SourceMap, Span};
 
 use crate::advice::fix::Editors;
-use crate::compat::message::quoted;
 use crate::finding::{Diagnostic, Proposal};
+use crate::message::Message;
 use crate::rules::ids::{BUILD_FAILED, PACKAGE_WARNING, UNTRACKED_ADDRESS};
-use crate::{Severity, Sink, find};
+use crate::{FindingKey, Severity, Sink, find};
 
 /// An error or a warning in the packages of a cluster file.
 #[derive(Clone, Debug, Default)]
@@ -74,14 +74,15 @@ pub(crate) fn merge(
         let Some(rule) = find(problem.rule()).filter(|rule| !rule.is_off(linked.config)) else {
             continue;
         };
+        let message = Message::from(problem.message.as_str());
+        let names = FindingKey::new(message.quoted());
+
         let mut sink = Sink::new(linked, rule);
         let mut report = sink
-            .report([0], problem.message.as_str())
+            .report([0], message)
             .key(problem.code)
+            .key(names)
             .at(problem.span);
-        for name in quoted(&problem.message) {
-            report = report.key(name);
-        }
 
         if !problem.is_error {
             report = report.severity(Severity::Warning);

@@ -2,7 +2,63 @@
 
 use std::collections::HashMap;
 
-use lint::internal::rename_kustomizations;
+use lint::Finding;
+use lint::internal::{message_of, rename_kustomizations};
+
+use crate::fixture::{self, Files};
+
+/// Returns the finding on an object with a script whose expression contains backticks.
+fn unsupported_expression(kind: &str, field: &str) -> Finding {
+    let kustomization = "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\n\
+        metadata: {name: shop, namespace: flux-system}\n\
+        spec: {interval: 1h, prune: true, path: ./shop, postBuild: {substitute: {a: b}}, \
+        sourceRef: {kind: GitRepository, name: flux-system}}\n";
+    let object = format!(
+        "apiVersion: v1\nkind: {kind}\nmetadata: {{name: run, namespace: default}}\n\
+         {field}:\n  script: echo ${{user-`canary`}} twice\n"
+    );
+    let files = Files::from([
+        ("clusters/main/shop.yaml".into(), kustomization.into()),
+        ("shop/run.yaml".into(), object),
+    ]);
+
+    let analysis = fixture::analyse(&files, None);
+    let mut findings = analysis.findings();
+    findings.find(|it| it.rule == "FL-S005").unwrap().clone()
+}
+
+#[test]
+fn a_value_with_backticks_is_one_part_and_keeps_its_fingerprint() {
+    let finding = unsupported_expression("ConfigMap", "data");
+
+    assert_eq!(
+        Vec::from_iter(message_of(&finding).quoted()),
+        ["${user-`canary`}", "default/run", "flux-system/shop"]
+    );
+    assert_eq!(
+        finding.key_names(),
+        ["${user-", "}", "default/run", "flux-system/shop"]
+    );
+}
+
+#[test]
+fn a_secret_with_backticks_is_masked_as_a_whole() {
+    let finding = unsupported_expression("Secret", "stringData");
+
+    assert_eq!(
+        Vec::from_iter(message_of(&finding).quoted()),
+        ["********", "default/run", "flux-system/shop"]
+    );
+    assert!(!finding.help.unwrap().contains("canary"));
+}
+
+#[test]
+fn the_parts_follow_a_replaced_text() {
+    let mut finding = unsupported_expression("ConfigMap", "data");
+    finding.message = "`a` needs `b`".into();
+
+    assert_eq!(Vec::from_iter(message_of(&finding).quoted()), ["a", "b"]);
+}
 
 fn rename(message: &str) -> String {
     let phrases = HashMap::from([("flux/shop".to_owned(), "instance `shop`".to_owned())]);

@@ -9,7 +9,6 @@ use rustc_hash::FxHashMap;
 use crate::advice::deadlock::{Advice, Planner};
 use crate::advice::premise::Premise;
 use crate::compat::legacy;
-use crate::compat::message::names_in;
 use crate::framework::package_advice::PackageAdvice;
 use crate::framework::supersession::Topic;
 use crate::message::{Message, message};
@@ -157,7 +156,7 @@ fn baseline_members(linked: &Linked<'_>, deadlock: &Deadlock) -> BTreeSet<(usize
         .imports
         .iter()
         .filter_map(|at| linked.imports.get(*at))
-        .map(|import| (import.component, names_in(&import.place.item.to_string())))
+        .map(|import| (import.component, legacy::g002_member(import)))
         .chain(components.map(|at| (*at, scope.into())))
         .collect()
 }

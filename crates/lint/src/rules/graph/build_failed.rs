@@ -13,10 +13,8 @@ use crate::advice::correction::{Correction, Site};
 use crate::advice::premise::Premise;
 use crate::checks::template;
 use crate::checks::values::{self, Located};
-use crate::compat::former::{FirstError, Former};
+use crate::compat::former::{Former, former_build};
 use crate::compat::legacy;
-use crate::compat::message::quoted;
-use crate::finding::key::object_name;
 use crate::message::{Message, message};
 use crate::{Evidence, FindingBuilder, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -58,7 +56,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
         let mut errors = errors.into_iter();
         let first = errors.next();
-        let former = first.and_then(|first| former_identity(component, first));
+        let former = first.and_then(|first| former_build(component, first));
         if let (Some(Problem::Build { message, .. }), Some(values)) = (first, rejected.get(&at)) {
             report_rejected_values(at, &linked.name(at), message, values, &former, sink);
         } else if let Some(first) = first {
@@ -79,38 +77,6 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             }
         }
     }
-}
-
-/// Returns what identified all errors of a build when they were one finding without members.
-fn former_identity(component: &Component, first: &Problem) -> Option<Former> {
-    let name = eco_format!("{}", component.key);
-    let (span, object, mut names, message) = match first {
-        Problem::PathMissing { path, span, .. } => {
-            (Some(*span), None, vec![path.clone(), name], "")
-        }
-        Problem::Build { message, span, .. } => {
-            let own = component.object.as_ref().map(|object| object.node.span);
-            (span.or(own), None, vec![name], message.as_str())
-        }
-        Problem::SubstitutedTextInvalid {
-            message,
-            object,
-            span,
-        } => (
-            *span,
-            Some(object.clone()),
-            vec![object_name(object), name],
-            message.as_str(),
-        ),
-        _ => return None,
-    };
-    names.extend(quoted(message).into_iter().map(EcoString::from));
-
-    Some(Former::Build(Box::new(FirstError {
-        span,
-        object,
-        names,
-    })))
 }
 
 /// Reports each value that a chart's schema rejects. `error` is Helm's message about all of them.

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use impact::internal::Row;
 use lint::Finding;
-use model::internal::message::quoted;
+use lint::internal::{Message, message_of};
 use report::MapPath;
 use report::internal::review::Item;
 use transition::internal::Gap;
@@ -75,8 +75,9 @@ impl<'a> Values<'a> {
         let source = item.location.as_ref().and_then(|at| at.source.as_deref());
         let line = without_comment(source.unwrap_or_default());
 
+        let message = message_of(finding);
         let mut names: Vec<&str> = finding.key_names();
-        names.extend(quoted(&finding.message));
+        names.extend(message.quoted());
 
         // The key has only the names that identify the finding. The members list everything that it
         // affects, except for what the base has too.
@@ -121,7 +122,8 @@ impl<'a> Values<'a> {
     /// Returns the digest of a gap, without its files.
     pub fn of_gap(&self, entrypoint: Option<&str>, gap: &Gap) -> String {
         let mut parts = vec![gap.subject.clone()];
-        parts.extend(quoted(&gap.reason).map(String::from));
+        let reason = Message::from(gap.reason.as_str());
+        parts.extend(reason.quoted().map(String::from));
 
         let mut values = BTreeSet::new();
         if let Some(entrypoint) = entrypoint

@@ -1,4 +1,6 @@
-//! Deprecated names from earlier releases.
+//! Deprecated names and the file format of earlier releases.
+
+pub(crate) mod version1;
 
 use lint::Finding;
 use yaml::SourceMap;
