@@ -15,9 +15,7 @@ use crate::{Error, Kind, MAX_DEPTH, Tree};
 /// through [`with_submodules`]. Any other submodule is listed by its path if its commit differs.
 /// Files are only read if a tree does not know their Git objects.
 pub fn changed_paths(old: &Tree, new: &Tree) -> Result<Vec<EcoString>, Error> {
-    let mut changed = BTreeSet::new();
-    let trees = [old, new].map(with_submodules);
-    compare_directory(&trees, "", 0, &mut changed)?;
+    let mut changed = changed_files(&with_submodules(old), &with_submodules(new))?;
 
     let submodules = [old, new].map(submodules);
     let old_links = all_links(old, &submodules[0]);
@@ -42,6 +40,13 @@ pub fn changed_paths(old: &Tree, new: &Tree) -> Result<Vec<EcoString>, Error> {
         }
     }
     Ok(changed.into_iter().collect())
+}
+
+/// Returns the regular files that are added, removed or modified.
+pub(crate) fn changed_files(old: &Tree, new: &Tree) -> Result<BTreeSet<EcoString>, Error> {
+    let mut changed = BTreeSet::new();
+    compare_directory(&[old.clone(), new.clone()], "", 0, &mut changed)?;
+    Ok(changed)
 }
 
 fn all_links(tree: &Tree, submodules: &[Submodule]) -> BTreeMap<EcoString, ObjectId> {

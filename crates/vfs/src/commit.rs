@@ -30,7 +30,7 @@ pub struct Commit {
 }
 
 /// Like [`GitRepository::commit`], and in a partial clone gets the files below the repository's
-/// prefix with `fetch`. Without it, fails if files are missing that a run is likely to read.
+/// prefix with `fetch`. Without it, fails if YAML files or links are missing.
 pub fn open_commit(
     repository: &GitRepository,
     revision: &str,
@@ -154,8 +154,11 @@ impl Versioned for Commit {
         })
     }
 
-    fn missing_objects(&self) -> Option<MissingObjects> {
-        let inner = || modules::missing_objects(self.submodules.get()?);
-        self.objects.missing().or_else(inner)
+    fn missing_objects(&self) -> Vec<MissingObjects> {
+        let mut all = self.objects.missing();
+        all.extend(modules::missing_objects(
+            self.submodules.get().into_iter().flatten(),
+        ));
+        all
     }
 }

@@ -23,6 +23,8 @@ mod listing;
 mod mapped;
 mod memory;
 #[cfg(feature = "git")]
+mod merge;
+#[cfg(feature = "git")]
 mod modules;
 #[cfg(feature = "git")]
 mod objects;
@@ -77,9 +79,11 @@ pub mod internal {
     pub use crate::{
         commit::open_commit,
         convert::{has_crlf, to_lf},
-        objects::{Fetch, OpenError, Promisor},
+        merge::{LineMap, MergeError, Merged, Versions, merge, merge_lines},
+        objects::{Fetch, OpenError, Promisor, is_yaml},
         repository::{
             CommitMessage, commit_id, commits, count_commits, default_branch, default_branch_name,
+            merge_bases,
         },
         working_copy::{ReadOptions, WorkingCopy},
     };

@@ -203,8 +203,16 @@ fn unread(error: OpenError) -> Unread {
     })
 }
 
-/// Returns the first failure to get an object of a submodule.
-pub(crate) fn missing_objects(submodules: &[Submodule]) -> Option<MissingObjects> {
-    let mut trees = submodules.iter().flat_map(|submodule| &submodule.files);
-    trees.find_map(versioned::missing_objects)
+/// Returns the failures to get objects of submodules, by their paths in the superproject.
+pub(crate) fn missing_objects<'a>(
+    submodules: impl Iterator<Item = &'a Submodule>,
+) -> Vec<MissingObjects> {
+    let mut all = Vec::new();
+    for submodule in submodules {
+        for missing in submodule.files.iter().flat_map(versioned::missing_objects) {
+            let path = crate::path::child(&submodule.path, &missing.path);
+            all.push(MissingObjects { path, ..missing });
+        }
+    }
+    all
 }

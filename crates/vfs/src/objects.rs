@@ -1,5 +1,6 @@
 //! Reads Git objects, and fetches those that a partial clone lacks.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
@@ -74,7 +75,10 @@ pub(crate) struct Objects {
     idle: Mutex<Vec<Repository>>,
     /// Keeps parallel builds from fetching the same objects.
     fetching: Mutex<()>,
-    missing: OnceLock<MissingObjects>,
+    /// The first failure to fetch.
+    unfetched: OnceLock<MissingObjects>,
+    /// The files that could not be read, by their paths.
+    missing: Mutex<BTreeMap<EcoString, MissingObjects>>,
 }
 
 impl Objects {
@@ -85,7 +89,8 @@ impl Objects {
             commit,
             idle: Mutex::default(),
             fetching: Mutex::default(),
-            missing: OnceLock::new(),
+            unfetched: OnceLock::new(),
+            missing: Mutex::default(),
         }
     }
 
@@ -103,9 +108,10 @@ impl Objects {
         result
     }
 
-    /// Returns the first failure of [`Objects::read`] to get a blob.
-    pub fn missing(&self) -> Option<MissingObjects> {
-        self.missing.get().cloned()
+    /// Returns the failures of [`Objects::read`] to get a blob.
+    pub fn missing(&self) -> Vec<MissingObjects> {
+        let missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+        missing.values().cloned().collect()
     }
 
     /// Reads an object of at most `max` bytes, or returns `None` if the clone lacks it.
@@ -137,8 +143,8 @@ impl Objects {
             Err(error) => Some(error),
         };
 
-        // After one failure the run is lost, and each further attempt could take minutes.
-        if failure.is_none() && self.missing.get().is_none() {
+        // After one failure, each further attempt could take minutes.
+        if failure.is_none() && self.unfetched.get().is_none() {
             let similar = blobs.iter().filter(|(other, _)| {
                 other.as_str() != path
                     && self.is_in_scope(other)
@@ -146,19 +152,25 @@ impl Objects {
             });
             let similar = similar.map(|(path, id)| (path.as_str(), *id));
             if let Err(missing) = self.require(similar.chain([(path, id)])) {
-                let path = path.into();
-                self.missing
-                    .get_or_init(|| MissingObjects { path, ..missing });
+                self.unfetched.get_or_init(|| missing);
             } else if let Some(bytes) = local()? {
                 return Ok(bytes.into());
             }
         }
 
-        self.missing.get_or_init(|| MissingObjects {
+        // Fetching does not repair a corrupt object.
+        let unfetched = if failure.is_none() {
+            self.unfetched.get()
+        } else {
+            None
+        };
+        let missing = MissingObjects {
             path: path.into(),
-            command: None,
-            cause: None,
-        });
+            command: unfetched.and_then(|it| it.command.clone()),
+            cause: unfetched.and_then(|it| it.cause.clone()),
+        };
+        let mut all = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+        all.insert(path.into(), missing);
 
         Err(failure.unwrap_or_else(|| absent(path, id)))
     }
@@ -178,11 +190,15 @@ impl Objects {
         if self.promisor().is_none() {
             return Ok(());
         }
-        let is_likely =
-            |path: &str| self.is_in_scope(path) && !RARELY_READ.contains(&&*extension(path));
+
+        // If nothing can be fetched, other files are only missed once they are read.
+        let is_likely = |path: &str| match self.fetch {
+            Some(_) => !RARELY_READ.contains(&&*extension(path)),
+            None => is_yaml(path),
+        };
         let wanted = files
             .iter()
-            .filter(|(path, _)| is_likely(path))
+            .filter(|(path, _)| self.is_in_scope(path) && is_likely(path))
             .chain(links);
         self.require(wanted.map(|(path, id)| (path.as_str(), *id)))
     }
@@ -219,7 +235,10 @@ impl Objects {
         };
 
         // A failure is not retried by the builds that were waiting for it.
-        let fetch = self.fetch.as_ref().filter(|_| self.missing.get().is_none());
+        let fetch = self
+            .fetch
+            .as_ref()
+            .filter(|_| self.unfetched.get().is_none());
         let (Some(promisor), Some(fetch)) = (&promisor, fetch) else {
             return Err(failure(None));
         };
@@ -285,6 +304,11 @@ impl Objects {
 /// contain one, with a configuration that makes `git` run programs.
 fn is_bare(directory: &Path) -> bool {
     !directory.join(".git").exists() && !directory.iter().any(|name| name == ".git")
+}
+
+/// Whether a file has the extension of a manifest.
+pub fn is_yaml(path: &str) -> bool {
+    matches!(&*extension(path), "yaml" | "yml")
 }
 
 fn extension(path: &str) -> String {

@@ -224,6 +224,16 @@ pub fn commit_id(repository: &GitRepository, revision: &str) -> Option<String> {
     Some(repository.resolve(revision).ok()?.0.to_string())
 }
 
+/// Returns the hashes of all best common ancestors of two revisions that the clone has.
+pub fn merge_bases(repository: &GitRepository, first: &str, second: &str) -> Vec<String> {
+    let (Ok(first), Ok(second)) = (repository.resolve(first), repository.resolve(second)) else {
+        return Vec::new();
+    };
+    let local = repository.local();
+    let bases = local.merge_bases_many(first.0, &[second.0]);
+    bases.iter().flatten().map(ToString::to_string).collect()
+}
+
 /// Returns the number of commits that `head` has and `base` lacks.
 pub fn count_commits(repository: &GitRepository, base: &str, head: &str) -> Option<usize> {
     let (base, _) = repository.resolve(base).ok()?;

@@ -8,7 +8,7 @@ use crate::submodules::Submodule;
 use crate::{Backend, DirEntry, Error, Kind, Tree, normalize};
 
 /// The hash of a Git object.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ObjectId {
     bytes: [u8; 32],
     length: usize,
@@ -18,6 +18,12 @@ impl ObjectId {
     /// Whether both are the same object, or `None` if their hash functions differ.
     pub(crate) fn is(self, other: ObjectId) -> Option<bool> {
         (self.length == other.length).then_some(self == other)
+    }
+
+    /// Whether it is the object of an empty file.
+    #[cfg(feature = "git")]
+    pub(crate) fn is_empty_blob(self) -> bool {
+        gix::ObjectId::try_from(&self.bytes[..self.length]).is_ok_and(|id| id.is_empty_blob())
     }
 }
 
@@ -49,8 +55,8 @@ pub trait Versioned: Send + Sync {
     fn link_objects(&self) -> Vec<(EcoString, ObjectId)>;
     /// Opens the submodules, but not those nested in them.
     fn open_submodules(&self) -> &[Submodule];
-    /// Returns the first failure to get an object.
-    fn missing_objects(&self) -> Option<MissingObjects>;
+    /// Returns the failure for each file whose object could not be read.
+    fn missing_objects(&self) -> Vec<MissingObjects>;
     /// Returns the files that are not in the index.
     fn untracked(&self) -> Vec<EcoString> {
         Vec::new()
@@ -92,10 +98,19 @@ pub fn object_id(tree: &Tree, path: &str) -> Option<ObjectId> {
     tree.0.git_object(&normalize(path).ok()?)
 }
 
-/// Returns the reason why a read has failed although the file exists. Nothing that was computed
-/// from the tree is valid then.
-pub fn missing_objects(tree: &Tree) -> Option<MissingObjects> {
-    tree.0.git_view()?.state.missing_objects()
+/// Returns the reads that have failed although the file exists, by their paths in the tree. Nothing
+/// that was computed from those files is valid.
+pub fn missing_objects(tree: &Tree) -> Vec<MissingObjects> {
+    let Some(view) = tree.0.git_view() else {
+        return Vec::new();
+    };
+    let mut all = view.state.missing_objects();
+    for missing in &mut all {
+        if let Some(path) = view.relative(&missing.path) {
+            missing.path = path;
+        }
+    }
+    all
 }
 
 /// Returns the target of a symlink that a sparse checkout omits.
@@ -150,7 +165,19 @@ impl Backend for Smudged {
             view.state
                 .smudged(&crate::path::child(&view.prefix, path), id)
         };
-        smudged().map_or_else(|| self.commit.0.read(path), Ok)
+        if let Some(bytes) = smudged() {
+            return Ok(bytes);
+        }
+
+        // A file whose object is missing or corrupt may be checked out.
+        self.commit.0.read(path).or_else(|error| {
+            let id = self.commit.0.git_object(path);
+            if id.is_some() && id == self.working_tree.0.git_object(path) {
+                self.working_tree.0.read(path)
+            } else {
+                Err(error)
+            }
+        })
     }
 
     fn list(&self, path: &str) -> Result<Vec<DirEntry>, Error> {

@@ -256,10 +256,23 @@ impl Versioned for WorkingCopy {
         self.submodules.get_or_init(|| self.find_submodules())
     }
 
-    fn missing_objects(&self) -> Option<MissingObjects> {
-        let own = self.index.as_ref().and_then(Index::opened_objects);
-        let inner = || modules::missing_objects(self.submodules.get()?);
-        own.and_then(|objects| objects.missing()).or_else(inner)
+    fn missing_objects(&self) -> Vec<MissingObjects> {
+        let mut all = Vec::new();
+        if let Some(index) = &self.index
+            && let Some(objects) = index.opened_objects()
+        {
+            for missing in objects.missing() {
+                let path = below(&missing.path, &index.prefix).unwrap_or(&missing.path);
+                all.push(MissingObjects {
+                    path: path.into(),
+                    ..missing
+                });
+            }
+        }
+        all.extend(modules::missing_objects(
+            self.submodules.get().into_iter().flatten(),
+        ));
+        all
     }
 
     fn untracked(&self) -> Vec<EcoString> {

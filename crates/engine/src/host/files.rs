@@ -94,7 +94,7 @@ impl Files {
 
     /// Whether a read has failed because the clone lacks an object, which may since be fetched.
     pub fn lacks_objects(&self) -> bool {
-        self.listing.missing_objects().is_some()
+        !self.listing.missing_objects().is_empty()
     }
 
     pub fn tree(&self) -> Tree {

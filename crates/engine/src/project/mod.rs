@@ -269,7 +269,7 @@ impl Project {
     /// Fails if a file could not be read because the clone lacks its object. A build reports that
     /// like any other unreadable file, although Flux would succeed.
     pub(crate) fn require_objects(&self) -> Result<(), Error> {
-        match vfs::internal::missing_objects(&self.tree) {
+        match vfs::internal::missing_objects(&self.tree).pop() {
             Some(missing) => Err(revision::incomplete(
                 self.root().unwrap_or(Path::new(".")),
                 self.revision(),
