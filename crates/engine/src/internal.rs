@@ -16,12 +16,16 @@ pub use crate::pool::{install, on_own_threads};
 pub use crate::project::baseline_file::{BaselineSource, read_baseline};
 use crate::project::checkout::Checkout;
 pub use crate::project::line_endings::restore_line_endings;
+pub use crate::project::merge::{Merge, merge_into, merge_of, own_tree};
+pub use crate::project::own_files::{OwnFile, own_file};
 pub use crate::project::sides::{align_base, at_commit, has_own_config, own_config_text};
 pub use crate::project::{is_root, root_around};
 pub use crate::render::manifests::{read as decode_manifest, skipped_files};
 pub use crate::render::network::defer_downloads;
 pub use crate::render::snapshot::format_location;
-pub use crate::review::history::{base_has_moved, base_of_push, git_paths, is_own_base, untracked};
+pub use crate::review::history::{
+    base_has_moved, base_of_push, git_paths, git_prefix, is_contained_in, is_own_base, untracked,
+};
 pub use crate::review::{analyse_resumed, commits, default_base, rows};
 pub use crate::updates::{VersionRange, describe_images, upgrade_notes};
 pub use crate::why::{
@@ -37,6 +41,11 @@ use crate::{Analysis, ConfigSource, Error, Host, Project};
 /// Fails if the repository is unreadable.
 pub fn unconfigured(host: &mut Host) -> Result<Project, Error> {
     host.project_with(&ConfigSource::Defaults)
+}
+
+/// Makes a host merge its files into the target that `head` was merged into, if any.
+pub fn merge_like(host: &mut Host, head: &Project) {
+    host.merge = merge_of(head).filter(|it| it.result.is_ok()).cloned();
 }
 
 /// Returns the unredacted remarks on the fetches of a snapshot, which an analysis also has.

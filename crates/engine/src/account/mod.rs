@@ -13,6 +13,7 @@ mod readers;
 mod schemas;
 mod search;
 mod sources;
+mod unreadable;
 
 use std::collections::BTreeMap;
 
@@ -114,10 +115,7 @@ pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
 
     // This comes last, because it attaches files to the gaps that exist already.
     files::record(reviewed.projects(), complete, &explained, &mut account);
-
-    // To the steps above, a file that a partial clone lacks looks like one that lists nothing.
-    reviewed.base.require_objects()?;
-    reviewed.head.require_objects()?;
+    unreadable::record(reviewed, &mut account)?;
 
     // A resumed component can have secrets that the ordinary snapshots lack.
     account.redact(|text| complete.redact(&comparison.redact(text)));

@@ -152,6 +152,9 @@ impl Candidate {
 
     /// Returns the reason if the files must not be edited.
     pub fn check(&self, state: &State) -> Result<(), String> {
+        let source_map = state.analyses.selected.snapshot().source_map();
+        super::files::require_own_lines(&state.project, source_map, &self.proposal)?;
+
         let mut edits = self.proposal.edits.iter();
         match edits.find_map(|edit| state.unwritable.get(&edit.anchor.file)) {
             Some(reason) => Err(reason.clone()),

@@ -5,12 +5,13 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use ecow::EcoString;
-use lint::internal::{Editors, Fixability, proposals};
+use lint::internal::{Editors, Fixability, Proposal, proposals};
 use lint::{Finding, Fix};
 use yaml::{FileId, SourceMap};
 
 use super::FixOptions;
 use crate::project::line_endings;
+use crate::project::own_files::own_edit;
 use crate::{Analysis, Project, Snapshot};
 
 /// A file of the project, before and after all fixes.
@@ -151,6 +152,9 @@ pub(super) fn require_writable(
         .get(id)
         .map(|it| it.name.clone())
         .unwrap_or_default();
+    let own_path = project.merged().and_then(|merged| merged.own_path(&file));
+    let file = own_path.map_or_else(|| file.clone(), EcoString::from);
+
     if options.busy.contains(&file) {
         return Err(format!("{file} changed while it was checked"));
     }
@@ -184,6 +188,49 @@ fn on_disk(
     }
 }
 
+/// Returns the reason if a fix for a merge cannot be made to the files of the change.
+pub(super) fn require_own_lines(
+    project: &Project,
+    source_map: &SourceMap,
+    proposal: &Proposal,
+) -> Result<(), String> {
+    let Some(merged) = project.merged() else {
+        return Ok(());
+    };
+    let edits = proposal.edits.iter();
+    let mut files = edits.filter_map(|edit| source_map.get(edit.anchor.file));
+    if !files.any(|file| merged.is_touched(&file.name)) {
+        return Ok(());
+    }
+
+    let mut editors = Editors::default();
+    editors.apply(proposal, source_map)?;
+    for edit in results(project, source_map, &editors) {
+        let path = edit.path.clone();
+        if own_edit(project, edit).is_none() {
+            return Err(format!(
+                "the target branch has changed this part of {path}; merge it first"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the files of a project before and after the edits of `editors`.
+fn results(project: &Project, source_map: &SourceMap, editors: &Editors) -> Vec<ChangedFile> {
+    let mut files = Vec::new();
+    for (id, editor) in editors.files() {
+        if let (Some(file), Ok((old, mark))) =
+            (source_map.get(id), on_disk(project, source_map, id))
+        {
+            let path = file.name.clone();
+            let new = [&old[..mark], editor.text().as_bytes()].concat().into();
+            files.push(ChangedFile { path, old, new });
+        }
+    }
+    files
+}
+
 /// Adds the results of `editors` to the files that earlier fixes have changed.
 pub(super) fn edited(
     earlier: &Buffers,
@@ -192,14 +239,12 @@ pub(super) fn edited(
     editors: &Editors,
 ) -> Buffers {
     let mut buffers = earlier.clone();
-    for (id, editor) in editors.files() {
-        if let (Some(file), Ok((bytes, mark))) =
-            (source_map.get(id), on_disk(project, source_map, id))
-        {
-            let path = file.name.clone();
-            let new = [&bytes[..mark], editor.text().as_bytes()].concat().into();
-            let old = earlier.get(&path).map_or(bytes, |file| file.old.clone());
-            buffers.insert(path.clone(), ChangedFile { path, old, new });
+    for edit in results(project, source_map, editors) {
+        if let Some(mut file) = own_edit(project, edit) {
+            if let Some(first) = earlier.get(&file.path) {
+                file.old = first.old.clone();
+            }
+            buffers.insert(file.path.clone(), file);
         }
     }
     buffers.retain(|_, file| file.old != file.new);

@@ -19,6 +19,7 @@ use lint::Finding;
 use lint::internal::Editors;
 use yaml::FileId;
 
+use crate::project::own_files::{OwnFile, own_file};
 use crate::{Analysis, Error, Host, Project};
 use candidate::Candidate;
 pub use candidate::select_findings;
@@ -213,6 +214,15 @@ impl State {
         let mut candidates = candidate::collect(&analyses.selected);
         candidates
             .retain(|it| it.proposal.is_safe || it.findings.iter().any(options.deserves_guess));
+        for (file, line) in candidates
+            .iter_mut()
+            .flat_map(|it| &mut it.decision.location)
+        {
+            if let OwnFile::Other { path, lines, .. } = own_file(&project, file) {
+                let (Ok(index) | Err(index)) = lines.line(line.saturating_sub(1) as usize);
+                (*file, *line) = (path, index as u32 + 1);
+            }
+        }
 
         let source_map = analyses.selected.snapshot().source_map();
         let edits = candidates.iter().flat_map(|it| &it.proposal.edits);

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use ecow::EcoString;
 use source::Cancellation;
 
+use crate::project::merge::Merge;
 use crate::project::{find_root, unopened};
 use crate::{Analysis, AnalysisOptions, ConfigSource, Error, OpenOptions, Project, RenderOptions};
 pub(crate) use files::Buffers;
@@ -29,6 +30,8 @@ pub struct Host {
     files: Option<Files>,
     /// The paths that `files` may be wrong about.
     changed: BTreeSet<EcoString>,
+    /// The merge that is repeated for each state of the files.
+    pub(crate) merge: Option<Merge>,
 }
 
 impl Host {
@@ -42,6 +45,7 @@ impl Host {
             buffers: Buffers::new(),
             files: None,
             changed: BTreeSet::new(),
+            merge: None,
         }
     }
 
@@ -79,7 +83,11 @@ impl Host {
     ///
     /// Fails if the repository is unreadable, or the configuration is invalid.
     pub fn project(&mut self) -> Result<Project, Error> {
-        self.project_with(&self.open.config.clone())
+        let project = self.project_with(&self.open.config.clone())?;
+        match &self.merge {
+            Some(merge) => merge.repeat(&project),
+            None => Ok(project),
+        }
     }
 
     pub(crate) fn project_with(&mut self, config: &ConfigSource) -> Result<Project, Error> {

@@ -5,8 +5,9 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use config::FILE_NAMES;
 use ecow::EcoString;
-use vfs::internal::below;
+use vfs::internal::{Versioned, below};
 use vfs::{Backend, DirEntry, Disk, Kind, MAX_FILE, Memory, Overlay, Tree};
 
 use crate::host::Buffers;
@@ -102,8 +103,23 @@ impl Checkout {
     pub fn of_commit(commit: vfs::Commit, root: &Path, prefix: &str) -> Result<Self, vfs::Error> {
         let depth = Path::new(prefix).components().count();
         let root = root.canonicalize().ok();
+
+        // Only the configuration is read through links, so others may be unreadable.
+        let is_config = |path: &str| below(path, prefix).is_some_and(|it| FILE_NAMES.contains(&it));
+        let links = match commit.links() {
+            Err(_)
+                if !commit
+                    .link_objects()
+                    .iter()
+                    .any(|(path, _)| is_config(path)) =>
+            {
+                Vec::new()
+            }
+            links => links?,
+        };
+
         Ok(Checkout {
-            links: Some(commit.links()?.into_iter().collect()),
+            links: Some(links.into_iter().collect()),
             tree: Tree::new(commit),
             top: root.and_then(|root| Some(root.ancestors().nth(depth)?.into())),
             prefix: prefix.into(),

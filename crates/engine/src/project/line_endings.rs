@@ -4,18 +4,26 @@ use std::collections::{HashMap, VecDeque};
 
 use vfs::internal::{has_crlf, object_id, to_lf};
 
+use super::merge::own_tree;
 use crate::Project;
 use crate::fix::ChangedFile;
 
 /// Whether a sparse checkout omits a file of the working tree.
 pub(crate) fn is_skipped(project: &Project, path: &str) -> bool {
+    let own_path = project.merged().and_then(|merged| merged.own_path(path));
+    let path = own_path.unwrap_or(path);
     is_working_tree(project)
         && !project.resolve(path).exists()
-        && object_id(project.tree(), path).is_some()
+        && object_id(own_tree(project), path).is_some()
 }
 
 /// Whether offsets in a file of the project differ from those in the file on disk.
 pub(crate) fn is_converted(project: &Project, path: &str) -> bool {
+    // Offsets in a merged file are converted together with its lines.
+    if project.merged().is_some_and(|it| it.is_touched(path)) {
+        return false;
+    }
+
     let lengths = || {
         let on_disk = project.resolve(path).metadata().ok()?.len();
         Some((on_disk, project.tree().read(path).ok()?.len() as u64))

@@ -6,8 +6,11 @@ pub(crate) mod checkout;
 pub(crate) mod config_file;
 mod declarations;
 pub(crate) mod line_endings;
+pub(crate) mod merge;
+pub(crate) mod own_files;
 pub(crate) mod revision;
 pub(crate) mod sides;
+mod unreadable;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -22,6 +25,7 @@ use yaml::{SourceMap, Span};
 use self::checkout::Checkout;
 use self::config_file::ConfigFile;
 use self::declarations::Declarations;
+use self::revision::Stored;
 use crate::Error;
 use crate::analysis::kyverno::Program;
 use crate::host::Buffers;
@@ -106,6 +110,8 @@ pub struct Project {
     /// Whether `git` may fetch the objects of a base that a partial clone lacks.
     fetches_objects: bool,
     tree: Tree,
+    /// The merge into a target that has newer commits, if this is the head of a review.
+    merge: Option<Arc<merge::Merge>>,
     config: Configuration,
     pub(crate) config_file: Option<ConfigFile>,
     /// Notices about configuration files that are ignored.
@@ -201,6 +207,7 @@ impl Project {
             has_own_config: false,
             fetches_objects: false,
             tree,
+            merge: None,
             config: Configuration::default(),
             config_file: None,
             notices: Vec::new(),
@@ -240,43 +247,47 @@ impl Project {
     ///
     /// Fails if `reference` is unknown, or the clone lacks a common ancestor or its files.
     pub fn base(&self, reference: &str) -> Result<Self, Error> {
+        self.base_at(&self.merge_base(reference)?)
+    }
+
+    fn merge_base(&self, reference: &str) -> Result<Stored, Error> {
         let root = self
             .root()
             .ok_or_else(|| Error::new("a project in memory has no Git history"))?;
-        let fetch = fetch(self.fetches_objects);
-        let (hash, mut tree, checkout) =
-            revision::merge_base(root, reference, self.revision().unwrap_or("HEAD"), fetch)?;
-        if self.revision.is_none() {
-            tree = vfs::internal::with_smudged_files(tree, &self.tree);
-        }
+        let own = self.revision().unwrap_or("HEAD");
+        let commit = revision::merge_base(root, reference, own, fetch(self.fetches_objects))?;
+        Ok(self.with_smudged_files(commit))
+    }
 
-        let file = ConfigFile::find(&checkout)
-            .ok()
-            .and_then(|(file, _)| file)
-            .filter(|_| self.has_own_config);
+    /// Gives a commit the filtered files of this project, if it is a working tree.
+    fn with_smudged_files(&self, mut commit: Stored) -> Stored {
+        if self.revision.is_none() {
+            commit.tree = vfs::internal::with_smudged_files(commit.tree, &self.tree);
+        }
+        commit
+    }
+
+    /// Opens a commit as the base of this project.
+    fn base_at(&self, commit: &Stored) -> Result<Self, Error> {
         let base = Project {
-            tree,
-            revision: Some(hash),
+            tree: commit.tree.clone(),
+            revision: Some(commit.hash.clone()),
+            merge: None,
             ..self.clone()
         };
-        base.require_objects()?;
+
+        // An invalid configuration is replaced, but one that the clone lacks may be valid.
+        let file = match ConfigFile::find(&commit.checkout) {
+            Ok((file, _)) => file.filter(|_| self.has_own_config),
+            Err(_) => {
+                base.require_objects()?;
+                None
+            }
+        };
 
         let mut base = base.clone().configure(file).unwrap_or(base);
         sides::align_base(&mut base, self);
         Ok(base)
-    }
-
-    /// Fails if a file could not be read because the clone lacks its object. A build reports that
-    /// like any other unreadable file, although Flux would succeed.
-    pub(crate) fn require_objects(&self) -> Result<(), Error> {
-        match vfs::internal::missing_objects(&self.tree).pop() {
-            Some(missing) => Err(revision::incomplete(
-                self.root().unwrap_or(Path::new(".")),
-                self.revision(),
-                missing,
-            )),
-            None => Ok(()),
-        }
     }
 
     /// Restricts this project and `requested` to those entrypoints of `head` that it has.

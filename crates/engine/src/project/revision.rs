@@ -7,6 +7,7 @@ use vfs::{GitRepository, RevisionError, Tree};
 
 use crate::Error;
 use crate::project::checkout::Checkout;
+use crate::project::config_file::ConfigFile;
 
 /// Returns the files of a commit below `root`, which is a Git repository or a directory in one.
 pub fn tree(root: &Path, revision: &str, fetch: Option<Fetch>) -> Result<(Tree, Checkout), Error> {
@@ -92,13 +93,44 @@ fn unreadable(root: &Path, revision: &str, error: RevisionError) -> Error {
     Error::new(message).because(error).help(help)
 }
 
-/// Returns the hash of the merge base of two revisions, and its files below `root`.
-pub(crate) fn merge_base(
+/// A commit, which need not have the project's directory.
+pub(super) struct Stored {
+    pub hash: String,
+    /// The files of the project.
+    pub tree: Tree,
+    pub checkout: Checkout,
+}
+
+impl Stored {
+    fn new(hash: String, checkout: Checkout) -> Self {
+        let tree = checkout.project_tree().unwrap_or_else(|_| empty_tree());
+        Stored {
+            hash,
+            tree,
+            checkout,
+        }
+    }
+
+    /// Returns its configuration, if it has a readable one.
+    pub fn config_file(&self) -> Option<ConfigFile> {
+        ConfigFile::find(&self.checkout).ok()?.0
+    }
+}
+
+/// Opens a commit by its hash.
+pub(super) fn stored(root: &Path, hash: &str, fetch: Option<Fetch>) -> Result<Stored, Error> {
+    let repository = GitRepository::around(root).map_err(|error| unreadable(root, hash, error))?;
+    let checkout = open(&repository, root, hash, fetch)?;
+    Ok(Stored::new(hash.into(), checkout))
+}
+
+/// Opens the merge base of two revisions.
+pub(super) fn merge_base(
     root: &Path,
     base: &str,
     head: &str,
     fetch: Option<Fetch>,
-) -> Result<(String, Tree, Checkout), Error> {
+) -> Result<Stored, Error> {
     let repository = GitRepository::around(root).map_err(|error| unreadable(root, base, error))?;
     let is_shallow = repository.is_shallow();
     let hash = repository
@@ -123,8 +155,7 @@ pub(crate) fn merge_base(
     })?;
 
     let checkout = open(&repository, root, &hash, fetch)?;
-    let tree = checkout.project_tree().unwrap_or_else(|_| empty_tree());
-    Ok((hash, tree, checkout))
+    Ok(Stored::new(hash, checkout))
 }
 
 pub(crate) fn empty_tree() -> Tree {

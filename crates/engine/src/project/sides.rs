@@ -26,6 +26,7 @@ pub fn at_commit(project: &Project, commit: &str) -> Result<Project, Error> {
     Ok(Project {
         tree,
         revision: Some(commit.into()),
+        merge: None,
         ..project.clone()
     })
 }

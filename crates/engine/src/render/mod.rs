@@ -232,6 +232,7 @@ impl Project {
             None => repository.worlds.is_empty(),
         };
         if is_empty && !self.is_base {
+            self.require_objects()?;
             return Err(no_entrypoint(self));
         }
 
@@ -265,7 +266,13 @@ impl Project {
 
         notices.extend(images::load(self, fetcher.as_deref(), &mut repository));
         let fetch_notices = fetcher.as_ref().map(|fetcher| fetcher.notices());
-        self.require_objects()?;
+
+        // A review names the unreadable files that no build reads. Packages record no reads.
+        if options.is_review && cluster_file.is_none() && !is_empty {
+            self.require_objects_of(&files)?;
+        } else {
+            self.require_objects()?;
+        }
 
         let statistics = fetcher.map(|fetcher| fetcher.statistics());
         let snapshot = Snapshot::new(

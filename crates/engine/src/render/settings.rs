@@ -178,6 +178,13 @@ fn on_disk(project: &Project, path: &str) -> Option<PathBuf> {
     if project.is_base && tracked_directory(project, path).is_some() {
         return None;
     }
+
+    // It also lacks those that the target has added since.
+    if let Some(merged) = project.merged()
+        && tracked_directory(project, path).is_some_and(|it| merged.touches_directory(&it))
+    {
+        return None;
+    }
     Some(project.root()?.join(path))
 }
 

@@ -4,6 +4,7 @@ use ecow::EcoString;
 use vfs::GitRepository;
 use vfs::internal::{CommitMessage, commit_id, count_commits};
 
+use crate::project::merge::merge_of;
 use crate::{Error, Project};
 
 const HELP: &str = "pass the branch that this change will be merged into with --base";
@@ -89,8 +90,19 @@ pub fn is_own_base(head: &Project, base: &Project) -> bool {
     let (Ok(repository), Some(base)) = (repository(head), base.revision()) else {
         return false;
     };
+    // A checkout without commits of its own stays one when the target moves on.
+    let base = merge_of(head).map_or(base, |merge| &merge.merge_base);
     let own = commit_id(&repository, head.revision().unwrap_or("HEAD"));
     own.is_some() && own == commit_id(&repository, base)
+}
+
+/// Whether the history of `reference` contains the commit of `head`.
+pub fn is_contained_in(head: &Project, reference: &str) -> bool {
+    let Ok(repository) = repository(head) else {
+        return false;
+    };
+    commit_id(&repository, head.revision().unwrap_or("HEAD"))
+        .is_some_and(|own| repository.merge_base(reference, &own) == Ok(Some(own)))
 }
 
 /// Returns `before` if it is a better base than `branch`: a push has moved that branch from
@@ -114,7 +126,8 @@ pub fn git_paths(project: &Project) -> impl Fn(&str) -> String {
     }
 }
 
-fn git_prefix(project: &Project) -> Option<String> {
+/// Returns the directory of a project in the working tree of its Git repository.
+pub fn git_prefix(project: &Project) -> Option<String> {
     let root = project.root()?.canonicalize().ok()?;
     let top = root.ancestors().find(|dir| dir.join(".git").exists())?;
     let prefix = root.strip_prefix(top).ok()?.to_str()?;

@@ -130,6 +130,15 @@ impl ComponentFiles {
 pub struct FileLog(pub(crate) FxHashMap<EcoString, Vec<ComponentFiles>>);
 
 impl FileLog {
+    /// Whether any build has read a file, or has a source that copies it.
+    pub fn reads(&self, path: &str) -> bool {
+        self.0.values().flatten().any(|files| {
+            let mut copied = files.ingredients.copied.iter();
+            files.read().any(|read| read == path)
+                || copied.any(|directory| vfs::internal::below(path, directory).is_some())
+        })
+    }
+
     /// Returns the files of a component.
     pub fn of(&self, entrypoint: &str, id: ComponentId) -> Option<&ComponentFiles> {
         self.0.get(entrypoint)?.get(id.index())
