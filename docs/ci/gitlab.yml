@@ -29,6 +29,13 @@ fluxlint:
       set -- check
       if [ -n "$CI_MERGE_REQUEST_IID" ]; then
         set -- review
+        # Only a merged results pipeline has the target's newest commit. A fork's copy may be outdated.
+        if [ -z "$CI_MERGE_REQUEST_TARGET_BRANCH_SHA" ] &&
+          git fetch --quiet origin "refs/heads/$CI_MERGE_REQUEST_TARGET_BRANCH_NAME" &&
+          git merge-base --is-ancestor "$CI_MERGE_REQUEST_DIFF_BASE_SHA" FETCH_HEAD; then
+          CI_MERGE_REQUEST_TARGET_BRANCH_SHA="$(git rev-parse FETCH_HEAD)"
+          export CI_MERGE_REQUEST_TARGET_BRANCH_SHA
+        fi
         fluxlint comment --approvals >"$scratch/approvals" ||
           echo "warning: fluxlint could not read the approvals in comments, so none of them counts"
         while read -r approval; do

@@ -16,6 +16,7 @@
 //! | `settings` | finds and undoes the change's edits to fluxlint's own settings |
 //! | `approval` | binds `Fluxlint-Accept:` lines to records |
 //! | `outline` | names the position of a line, for both of these |
+//! | `positions` | points the records of a merge at the files of the change |
 //! | `decide` | the only place that chooses the verdict and the exit status |
 //! | `shard` | stores the records of a shard, and merges those of all |
 //!
@@ -25,6 +26,7 @@ mod approval;
 mod decide;
 mod evaluate;
 mod outline;
+mod positions;
 mod request;
 mod run;
 mod scenario;

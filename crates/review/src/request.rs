@@ -8,6 +8,7 @@ use engine::{Error, Project};
 use lint::Severity;
 use lint::internal::{DATA_LOSS, NEEDS_APPROVAL};
 use serde::{Deserialize, Serialize};
+use transition::internal::Sides;
 use vfs::internal::CommitMessage;
 
 use crate::upgrade::Upgrade;
@@ -76,14 +77,15 @@ pub(crate) enum Automerge {
 }
 
 impl Request {
-    /// Compares a project with its merge base with `reference`, which is a branch, a tag or a
-    /// commit. The approvals in the messages of the commits between them apply.
+    /// Compares `reference`, which is a branch, a tag or a commit, with the result of merging a
+    /// project into it. After a conflict, compares the project with their merge base. The approvals
+    /// in the messages of the project's own commits apply.
     ///
     /// # Errors
     ///
     /// Fails if `reference` is unknown, or the clone lacks the history.
     pub fn against(head: Project, reference: &str) -> Result<Self, Error> {
-        let base = head.base(reference)?;
+        let Sides { base, head } = engine::internal::merge_into(head, reference)?;
         let commits = engine::internal::commits(&head, reference)?;
 
         let mut request = Request::new(base, head);

@@ -119,11 +119,25 @@ pub(crate) fn focused<'a>(
 
 fn describe_base(request: &Request) -> Option<Base> {
     let reference = request.details.reference.as_ref()?;
-    Some(Base {
+    let mut base = Base {
         reference: reference.clone(),
         commit: request.base.revision()?.into(),
         newer_commits: engine::internal::base_has_moved(&request.head, reference).unwrap_or(0),
-    })
+        merged_into: None,
+        conflicts: Vec::new(),
+    };
+
+    if let Some(merge) = engine::internal::merge_of(&request.head) {
+        base.commit.clone_from(&merge.merge_base);
+        match &merge.result {
+            Ok(_) => base.merged_into = Some(merge.target.clone()),
+            Err(paths) => {
+                let in_git = engine::internal::git_paths(&request.head);
+                base.conflicts = paths.iter().map(|path| in_git(path)).collect();
+            }
+        }
+    }
+    Some(base)
 }
 
 /// Returns the directories of the head's clusters, including those of other shards.

@@ -55,6 +55,8 @@ pub(crate) fn evaluate_all(
         ));
     }
 
+    crate::positions::relocate(&mut drafts, &request.head);
+
     let (mut records, mut deferred) = (Vec::new(), Vec::new());
     for draft in drafts {
         match draft.condition {

@@ -19,8 +19,10 @@ pub struct ReviewArgs {
     #[arg(value_name = "ENTRYPOINT")]
     pub entrypoints: Vec<String>,
 
-    /// Compare with the merge base of this branch, tag or commit. Default: the target branch of the
-    /// merge request in CI, or else the remote's default branch, `main` or `master`.
+    /// Review the merge into this branch, tag or commit. Default: the target branch of the merge
+    /// request in CI, or else the remote's default branch, `main` or `master`.
+    ///
+    /// The merge is made in memory. After a conflict, the change is compared with the merge base.
     ///
     /// The target is read from GITHUB_BASE_REF, CI_MERGE_REQUEST_TARGET_BRANCH_SHA or
     /// CI_MERGE_REQUEST_DIFF_BASE_SHA.

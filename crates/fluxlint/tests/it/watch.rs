@@ -135,6 +135,25 @@ fn a_review_follows_edits_and_commit_messages() {
 }
 
 #[test]
+fn a_review_repeats_the_merge() {
+    let namespace =
+        |name| format!("{{apiVersion: v1, kind: Namespace, metadata: {{name: {name}}}}}");
+    let repo = repository();
+    repo.write("cluster/shop.yaml", namespace("shop"));
+    let first = repo.commit();
+    repo.write("cluster/shop.yaml", namespace("store"));
+    repo.commit();
+    repo.git(&["checkout", "-qb", "topic", &first]);
+
+    let watch = Watch::command("review", &repo, &["--base", "main"]);
+    watch.expect("safe: no cluster changes");
+    repo.write("cluster/shop.yaml", namespace("market"));
+    watch.expect("conflicts in");
+    repo.write("cluster/shop.yaml", namespace("store"));
+    watch.expect("safe: no cluster changes");
+}
+
+#[test]
 fn follows_the_configured_baseline() {
     let repo = repository();
     repo.write("cluster/app.yaml", config_map("lost"));

@@ -146,6 +146,23 @@ fn one_comment_follows_the_review_of_the_change() {
 }
 
 #[test]
+fn a_job_without_merged_results_fetches_the_target() {
+    if testkit::program("bash").is_none() {
+        return;
+    }
+    let job = Job::new(true);
+    job.repo.git(&["checkout", "-q", "HEAD^2"]);
+    job.repo.git(&["remote", "add", "origin", "."]);
+
+    let variables = [
+        ("CI_MERGE_REQUEST_TARGET_BRANCH_SHA", ""),
+        ("CI_MERGE_REQUEST_TARGET_BRANCH_NAME", "main"),
+    ];
+    let comment = job.comment(&variables, 0);
+    assert!(comment.contains("the merge was reviewed"), "{comment}");
+}
+
+#[test]
 fn the_action_passes_the_inputs_of_a_review() {
     if testkit::program("bash").is_none() {
         return;

@@ -99,9 +99,19 @@ pub struct Base {
     pub reference: String,
     /// The hash of its merge base with the change.
     pub commit: String,
-    /// The number of later commits of `reference`, which the reviewed tree lacks.
+    /// The number of later commits of `reference`, which the change lacks.
     #[serde(default, rename = "newerCommits")]
     pub newer_commits: usize,
+    /// The hash of `reference`, if it has later commits and the change was merged into it.
+    #[serde(
+        default,
+        rename = "mergedInto",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub merged_into: Option<String>,
+    /// The files in which the change conflicts with `reference`, so that it was compared with `commit`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub conflicts: Vec<String>,
 }
 
 /// A problem that a change causes.

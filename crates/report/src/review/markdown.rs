@@ -96,13 +96,11 @@ impl Review {
     /// Names the version of fluxlint and the base.
     pub(super) fn provenance(&self) -> String {
         let base = self.base.as_ref().map(|base| {
-            if base.reference == base.commit {
-                format!(", compared with `{:.7}`", base.commit)
+            let commit = base.merged_into.as_ref().unwrap_or(&base.commit);
+            if base.reference == *commit {
+                format!(", compared with `{commit:.7}`")
             } else {
-                format!(
-                    ", compared with `{}` at `{:.7}`",
-                    base.reference, base.commit
-                )
+                format!(", compared with `{}` at `{commit:.7}`", base.reference)
             }
         });
         format!("fluxlint {}{}", self.version, base.unwrap_or_default())

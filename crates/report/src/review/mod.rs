@@ -16,6 +16,7 @@ mod junit;
 mod markdown;
 mod notes;
 mod record;
+mod relocate;
 mod remarks;
 mod rows;
 mod text;
@@ -31,4 +32,5 @@ pub use notes::Note;
 pub use record::{
     Approval, Decided, Decision, Entry, Record, Scenario, SettingsEdit, Silencer, VersionChange,
 };
+pub use relocate::{OwnLine, OwnPositions, Replacement};
 pub use updates::Update;

@@ -104,8 +104,21 @@ impl Review {
             && changed != Some(0)
         {
             let commits = count(base.newer_commits, "newer commit");
+            let outcome = match &base.conflicts[..] {
+                [] if base.merged_into.is_some() => ", so the merge was reviewed".into(),
+                [] => String::new(),
+                [first, others @ ..] => {
+                    let more = match others.len() {
+                        0 => String::new(),
+                        number => format!(" and {}", count(number, "more file")),
+                    };
+                    format!(
+                        " and conflicts in `{first}`{more}, so it was compared with the merge base"
+                    )
+                }
+            };
             parts.push(format!(
-                "the change lacks {commits} of `{}`",
+                "the change lacks {commits} of `{}`{outcome}",
                 base.reference
             ));
         }

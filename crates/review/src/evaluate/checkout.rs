@@ -77,11 +77,11 @@ fn is_committed_except_for(
     let Ok(committed) = head.base("HEAD") else {
         return false;
     };
-    if committed.revision() == base.revision() {
+    if engine::internal::is_own_base(head, base) {
         return false;
     }
 
-    let pending = vfs::internal::changed_paths(committed.tree(), head.tree());
+    let pending = vfs::internal::changed_paths(committed.tree(), engine::internal::own_tree(head));
     pending.is_ok_and(|paths| paths.iter().all(|it| untracked.binary_search(it).is_ok()))
 }
 

@@ -93,6 +93,7 @@ impl Request<'_> {
         *task.render_options() = render_options.clone();
 
         let original = task.revisions(host.project()?)?;
+        engine::internal::merge_like(&mut host, &original.head);
         let view = (self.view)(original.head.config());
         let options = FixOptions {
             allows_unsafe: self.allows_unsafe,

@@ -1,6 +1,6 @@
 //! Chooses the two sides of a review.
 
-use engine::internal::is_own_base;
+use engine::internal::{is_own_base, own_tree};
 use engine::{Error, Project};
 
 use super::upgrade;
@@ -67,7 +67,7 @@ fn is_checkout_of_target(args: &ReviewArgs, head: &Project, base: &Project) -> b
     let Some(commit) = variable("GITHUB_SHA").filter(|_| is_event("pull_request_target")) else {
         return false;
     };
-    head.base(&commit).is_ok_and(|it| is_own_base(head, &it))
+    engine::internal::is_contained_in(head, &commit)
 }
 
 /// Whether tracked files differ from the checked out commit, as after `git merge --no-commit`.
@@ -79,7 +79,7 @@ fn has_edits(head: &Project) -> bool {
         return false;
     };
     let untracked = engine::internal::untracked(head);
-    vfs::internal::changed_paths(committed.tree(), head.tree()).is_ok_and(|paths| {
+    vfs::internal::changed_paths(committed.tree(), own_tree(head)).is_ok_and(|paths| {
         paths
             .iter()
             .any(|path| untracked.binary_search(path).is_err())

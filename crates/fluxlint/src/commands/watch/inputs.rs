@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use engine::internal::unconfigured;
+use engine::internal::{merge_of, unconfigured};
 use engine::{Error, Host, Project, RenderOptions};
 use vfs::internal::{CommitMessage, object_id};
 use vfs::{Kind, Tree, WorkTree};
@@ -57,7 +57,12 @@ impl Inputs {
     }
 
     /// Returns the revisions for an answer.
-    pub fn revisions(&mut self) -> Result<Revisions, Error> {
+    pub fn revisions(&mut self, task: &impl Task) -> Result<Revisions, Error> {
+        // An edit can cause or resolve a conflict, which changes the base too.
+        if self.scan.target().is_some() {
+            return task.revisions(self.host.project()?);
+        }
+
         let mut revisions = self.scan.revisions.clone()?;
         let files = unconfigured(&mut self.host)?;
         // The base of an upgrade is the working tree too.
@@ -83,7 +88,11 @@ impl Inputs {
         let read = engine::internal::read_files(&self.host).into_iter();
         let read: HashSet<PathBuf> = read.map(|file| self.root.join(file.as_str())).collect();
         loop {
-            let is_input = |path: &Path| read.contains(path) || self.scan.is_named(path);
+            // A merge depends on every file, even on one that it has taken from the target.
+            let is_merged =
+                |path: &Path| self.scan.target().is_some() && self.scan.files.contains(path);
+            let is_input =
+                |path: &Path| read.contains(path) || self.scan.is_named(path) || is_merged(path);
             let batch = self
                 .events
                 .next(|path| self.scan.accepts(&self.root, path), is_input)?;
@@ -280,6 +289,12 @@ impl Scan {
         self.files != other.files
             || directories.any(|directory| !self.outputs.leads_to_cache(directory))
             || self.identity() != other.identity()
+            || self.target() != other.target()
+    }
+
+    /// Returns the newest commit of the target, if the change is behind it.
+    fn target(&self) -> Option<&str> {
+        Some(&merge_of(&self.revisions.as_ref().ok()?.head)?.target)
     }
 
     /// Whether one of the `read` files that a sparse checkout omits has changed.

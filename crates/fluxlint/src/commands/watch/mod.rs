@@ -101,7 +101,7 @@ fn answer(task: &impl Task, inputs: &mut Inputs, cache: &RenderCache, started: I
     let builds = cache.builds();
     let (built, reused) = (builds.built(), builds.reused());
     let mut result = inputs
-        .revisions()
+        .revisions(task)
         .and_then(|revisions| Ok((task.analyse(&revisions)?, revisions)));
     clear_screen();
 

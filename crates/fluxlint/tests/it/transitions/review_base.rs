@@ -140,3 +140,27 @@ fn a_checkout_without_the_pull_request_is_refused() {
     let (status, text) = run("pull_request_target", "default", &[]);
     assert!(status == 1 && text.starts_with(DELETES), "{text}");
 }
+
+#[test]
+fn a_fix_for_a_merge_edits_only_the_file_of_the_change() {
+    let ports = |value: &str| {
+        format!(
+            "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: ports, namespace: default}}\n\
+             data: {{http: {value}}}\n"
+        )
+    };
+    let repo = removal();
+    repo.write("cluster/ports.yaml", ports("'80'"));
+    let first = repo.commit();
+    repo.git(&["rm", "-q", "cluster/ports.yaml"]);
+    repo.write("cluster/moved.yaml", format!("# Moved\n{}", ports("'80'")));
+    repo.commit();
+    repo.git(&["checkout", "-qb", "topic", &first]);
+    repo.write("cluster/ports.yaml", ports("81"));
+
+    let (status, text) = review(&repo, &["--fix"]);
+    assert_eq!(status, 0, "{text}");
+    assert_has(&text, "the merge was reviewed");
+    assert_eq!(repo.read("cluster/ports.yaml"), ports("\"81\""));
+    assert!(!repo.join("cluster/moved.yaml").exists());
+}
