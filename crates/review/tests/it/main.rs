@@ -5,6 +5,9 @@
 mod approvals;
 mod commits;
 mod fixture;
+mod merges;
+mod random_merges;
 mod scenarios;
 mod shards;
 mod suppressions;
+mod unreadable;
