@@ -46,12 +46,22 @@ impl Cluster {
 
     /// Serves a directory as the next commit, and waits until no more components become ready.
     pub fn push(&self, directory: &Path) -> Result<()> {
+        self.apply_repo(directory, ["--quiet", "45"])
+    }
+
+    /// Serves a directory as the next commit, without waiting for Flux.
+    pub fn serve(&self, directory: &Path) -> Result<()> {
+        self.apply_repo(directory, ["--seconds", "0"])
+    }
+
+    fn apply_repo(&self, directory: &Path, limit: [&str; 2]) -> Result<()> {
         // It exits with 1 if a component is not ready, which the histories provoke.
         let mut command = self.command();
         command
             .arg("apply-repo")
             .arg(directory)
-            .args(["cluster", "--quiet", "45"]);
+            .arg("cluster")
+            .args(limit);
         command.stdout(Stdio::null()).status()?;
         Ok(())
     }

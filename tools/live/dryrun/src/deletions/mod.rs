@@ -4,6 +4,7 @@
 //! disappears.
 
 mod cluster;
+mod faults;
 mod history;
 mod releases;
 
@@ -27,6 +28,10 @@ pub fn deletions(mut args: Args) -> Result<()> {
     if args.flag("--releases") {
         return releases::run(args);
     }
+    if args.flag("--faults") {
+        return faults::run(args);
+    }
+
     let count = args.number("--histories")?.unwrap_or(30);
     let seed = args.number("--seed")?.unwrap_or(1);
     let is_replay = args.flag("--replay");
