@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 pub use crate::funcs::crypto::certificates::validity;
+pub use crate::funcs::lookup::{Cluster, Lookups, Query};
 pub use crate::funcs::trace::{Call, Class, classify, evaluate};
 pub use crate::reads::{MapReads, ValueReads};
 pub use crate::schema::leaves::ValueViolation;
@@ -35,6 +36,8 @@ pub struct Reads {
     /// The URLs that the validated schemas refer to. Helm 4.3.3 rejects such a schema, and earlier
     /// versions fetch the URL.
     pub remote_schemas: BTreeSet<String>,
+    /// The calls of `lookup` in all renders.
+    pub lookups: Lookups,
 }
 
 /// Like [`Package::render`], and adds to `reads` even if the render fails.

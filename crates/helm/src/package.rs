@@ -12,7 +12,7 @@ use crate::error::Error;
 use crate::hook::Hook;
 use crate::internal::{CapabilityReads, Reads};
 use crate::manifest::{self, Documents, Manifest};
-use crate::reads::{Labels, ValueReads, read_conditions};
+use crate::reads::{Labels, ValueReads, label_release, read_conditions};
 use crate::release::{Capabilities, Release, TrackedCapabilities};
 use crate::schema::Schemas;
 use crate::schema::leaves::ValueViolation;
@@ -284,12 +284,14 @@ impl Package {
         let host = compiled.host(request.options);
         host.trace
             .replace(reads.calls.is_some().then(Default::default));
+        host.lookups.replace(std::mem::take(&mut reads.lookups));
 
         let render = || compiled.render_with(&top, request.options, &host);
         let rendered = match &mut reads.values {
             None => render(),
             Some(value_reads) => {
                 let labels = Labels::assign(&values);
+                label_release(&top);
                 host.parsed_keys.replace(Some(Default::default()));
 
                 let (rendered, record) = gotmpl::internal::record(|| {
@@ -310,6 +312,7 @@ impl Package {
         };
 
         capabilities.record(&host, &mut reads.capabilities);
+        reads.lookups = host.lookups.take();
         reads.calls = host.trace.take().map(|trace| trace.calls);
 
         let rendered = rendered.map_err(|e| e.with_rendered(BTreeMap::new()))?;

@@ -16,6 +16,8 @@ use crate::chart::Chart;
 /// The label of all maps that templates parse from text.
 const PARSED: Label = 1;
 const ROOT: Label = 2;
+/// The label of `.Release`.
+const RELEASE: Label = Label::MAX;
 /// The key under which the items of a list are labelled.
 const ITEM: &[u8] = b"[]";
 const GLOBAL: &[u8] = b"global";
@@ -102,6 +104,13 @@ pub(crate) fn label_parsed(value: &Value, keys: &mut Names) {
     }
 }
 
+/// Labels `.Release` in the top-level template data.
+pub(crate) fn label_release(top: &Map) {
+    if let Some(Value::Map(release)) = top.get(b"Release") {
+        set_label(&release, RELEASE);
+    }
+}
+
 /// Looks up the values that enable subcharts, as Helm does before it renders.
 pub(crate) fn read_conditions(chart: &Chart, root: &Map, values: &Map) {
     let read = |from: &Map, path: &str| {
@@ -159,7 +168,16 @@ impl ValueReads {
 
     /// Returns the reads of the map at a path.
     pub fn of(&self, path: &[impl AsRef<str>]) -> MapReads<'_> {
-        let labels = self.with_targets(self.labels.find(path));
+        self.of_label(self.labels.find(path))
+    }
+
+    /// Returns the reads of `.Release`.
+    pub fn of_release(&self) -> MapReads<'_> {
+        self.of_label(Some(RELEASE))
+    }
+
+    fn of_label(&self, label: Option<Label>) -> MapReads<'_> {
+        let labels = self.with_targets(label);
         let is_whole = labels.iter().any(|it| self.record.whole.contains(it));
         MapReads {
             reads: self,

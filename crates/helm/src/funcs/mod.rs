@@ -14,6 +14,7 @@ mod entropy;
 mod hashes;
 mod limits;
 mod lists;
+pub(crate) mod lookup;
 mod math;
 mod merge;
 mod paths;
@@ -61,6 +62,7 @@ pub fn add(all: &mut Functions) {
     crypto::add(all);
     versions::add(all);
     unstable::add(all);
+    lookup::add(all);
     templates::add(all);
     trace::add(all);
 }

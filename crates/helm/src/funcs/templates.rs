@@ -34,6 +34,8 @@ pub struct Rendering {
     pub(crate) apis: RefCell<BTreeSet<String>>,
     /// Whether the current template has called `lookup`.
     pub(crate) looked_up: Cell<bool>,
+    /// The calls of `lookup` in all templates.
+    pub(crate) lookups: RefCell<super::lookup::Lookups>,
     /// Whether to use the placeholders and clock of a second run.
     pub again: bool,
     /// Whether to use the system's random source and clock instead of placeholders.

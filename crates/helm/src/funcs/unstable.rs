@@ -4,8 +4,7 @@
 use std::cell::RefCell;
 
 use gotmpl::time::Time;
-use gotmpl::value::types::ANY_MAP;
-use gotmpl::value::{Map, Str, Type};
+use gotmpl::value::{Str, Type};
 use gotmpl::{Context, Failure, Functions, Site, Value};
 
 use super::{Rendering, TEXT, charged_string, entropy, limits, trace};
@@ -187,12 +186,5 @@ pub(super) fn add(all: &mut Functions) {
 
     all.add("getHostByName", &[TEXT], |_, _| {
         Ok(Value::String(Str::EMPTY))
-    });
-    all.add("lookup", &[TEXT, TEXT, TEXT, TEXT], |cx, _| {
-        record(cx, "lookup");
-        if let Some(host) = cx.host::<Rendering>() {
-            host.looked_up.set(true);
-        }
-        Ok(Map::new(&ANY_MAP).into())
     });
 }
