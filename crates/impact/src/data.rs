@@ -2,7 +2,7 @@
 
 use link::Linked;
 use rustc_hash::FxHashSet;
-use transition::internal::{Risk, data_at_risk};
+use transition::internal::{Risk, data_at_risk_with_failures};
 
 use crate::{Changes, Consequence};
 
@@ -19,7 +19,7 @@ impl Changes<'_> {
 
         let forced = validation::internal::forced_deletions(self.compared, linked.config);
         let inactive = self.compared.transition.effects.inactive_deletions().iter();
-        data_at_risk(self.compared, &forced)
+        data_at_risk_with_failures(self.compared, &forced, |it| self.rejected.has_component(it))
             .into_iter()
             // An object with a generated name is replaced by its successor.
             .filter(|(id, risk)| {

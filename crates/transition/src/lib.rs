@@ -11,6 +11,7 @@ mod gap;
 mod inactive;
 mod intermediate;
 mod policy;
+mod remediation;
 mod restart;
 mod revision;
 mod risk;
@@ -41,8 +42,9 @@ pub mod internal {
         BUILD_FIELDS, KEEP, created_by, forces, hides_data, keeps_pruning, may_hold_data,
         may_recreate, release_name, removed_by_operator, renames_only_chart, unapplied_mark,
     };
+    pub use crate::remediation::Remediation;
     pub use crate::restart::{Reloaders, has_random_template, replaces_pods, rolls_out};
-    pub use crate::risk::{Risk, data_at_risk};
+    pub use crate::risk::{Risk, data_at_risk, data_at_risk_with_failures};
     pub use crate::sides::Sides;
     pub use crate::types::{Doubt, InactiveDeletion};
     pub use crate::update::{

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
-use model::{ComponentId, Object, ObjectId, RenderedEntrypoint};
+use model::{Component, ComponentId, Object, ObjectId, RenderedEntrypoint};
 use rustc_hash::FxHashSet;
 
 use crate::deletion::deleted_with;
 use crate::policy::{hides_data, may_hold_data, resource};
+use crate::remediation::uninstalled;
 use crate::upgrade::is_recreated;
 use crate::{Compared, Fate};
 
@@ -29,6 +30,8 @@ pub enum Risk {
     ScaledDown,
     /// It is a hook, which an upgrade deletes before it runs it again.
     Hook,
+    /// The upgrade of its release fails, and the remediation uninstalls that.
+    Uninstalled,
     /// It gets a value for which its operator deletes data.
     Destroyed,
     /// Its data is lost only in a state between the revisions.
@@ -57,6 +60,7 @@ impl Risk {
             Risk::Forced => "`force` may delete it to apply a rejected update".into(),
             Risk::ScaledDown => "scaled down with `whenScaled: Delete`".into(),
             Risk::Hook => "deleted and created again, because it is a Helm hook".into(),
+            Risk::Uninstalled => "may be deleted when the failed upgrade is uninstalled".into(),
             Risk::Destroyed => "a new value makes its operator delete data".into(),
             Risk::InBetween { .. } => {
                 "may be deleted before all parts of the change have arrived".into()
@@ -68,6 +72,15 @@ impl Risk {
 /// Returns the objects of the base whose data is at risk: volumes first, and Secrets last.
 /// `forced` has the objects that `force` may delete.
 pub fn data_at_risk(compared: Compared<'_>, forced: &FxHashSet<ObjectId>) -> Vec<(ObjectId, Risk)> {
+    data_at_risk_with_failures(compared, forced, |_| false)
+}
+
+/// Like [`data_at_risk`], with the remediation of each release in the head whose upgrade `fails`.
+pub fn data_at_risk_with_failures(
+    compared: Compared<'_>,
+    forced: &FxHashSet<ObjectId>,
+    fails: impl Fn(&Component) -> bool,
+) -> Vec<(ObjectId, Risk)> {
     let Compared {
         base,
         head,
@@ -77,6 +90,13 @@ pub fn data_at_risk(compared: Compared<'_>, forced: &FxHashSet<ObjectId>) -> Vec
     let deleted = |with, is_certain| Risk::Deleted { with, is_certain };
     let is_certain = |id| !transition.doubts.contains_key(&id);
     let mut risks = in_between(compared);
+
+    let uninstalled = uninstalled(compared, fails);
+    let contents = deleted_with(compared, &uninstalled).into_iter();
+    for id in contents.map(|cascade| cascade.object).chain(uninstalled) {
+        risks.insert(id, Risk::Uninstalled);
+    }
+
     risks.extend(
         transition
             .deleted()

@@ -8,13 +8,17 @@ use link::internal::{Catalog, resource};
 use model::{Object, ObjectId, RenderedEntrypoint};
 use rustc_hash::FxHashMap;
 use transition::Compared;
-use transition::internal::{Risk, data_at_risk};
+use transition::internal::{Risk, data_at_risk_with_failures};
 use yaml::Node;
 
+use crate::ChangeSet;
+
 /// Returns the objects of the base whose deletion destroys data, with the largest volumes first.
-pub(crate) fn losses(compared: Compared<'_>, config: &config::Config) -> Vec<(ObjectId, Risk)> {
-    let forced = validation::internal::forced_deletions(compared, config);
-    let mut risks = data_at_risk(compared, &forced);
+pub(crate) fn losses(change: &ChangeSet<'_>) -> Vec<(ObjectId, Risk)> {
+    let compared = change.compared();
+    let forced = validation::internal::forced_deletions(compared, change.head.config);
+    let mut risks =
+        data_at_risk_with_failures(compared, &forced, |it| change.rejected.has_component(it));
     if risks.is_empty() {
         return risks;
     }

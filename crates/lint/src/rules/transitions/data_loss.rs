@@ -4,7 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::internal::resource;
 use model::{Component, ComponentId, ObjectId};
 use rustc_hash::FxHashSet;
-use transition::internal::{Intermediate, Risk, inactive_risk};
+use transition::internal::{Intermediate, Remediation, Risk, inactive_risk};
 
 use crate::checks::removal::{data, deletion, first_step};
 use crate::framework::supersession::Topic;
@@ -40,7 +40,7 @@ impl Description {
 }
 
 fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
-    let losses = data::losses(change.compared(), change.head.config);
+    let losses = data::losses(change);
     for &(id, risk) in &losses {
         report_loss(change, id, risk, sink);
     }
@@ -88,7 +88,10 @@ fn describe(change: &ChangeSet<'_>, id: ObjectId, risk: Risk) -> Option<Descript
                 Some(container) => eco_format!("{verb} deleted with {container}"),
                 None => eco_format!("{verb} deleted"),
             };
-            Description::new(problem, deletion::keep_help(change, id, with))
+            Description {
+                note: rollback_note(change, id),
+                ..Description::new(problem, deletion::keep_help(change, id, with))
+            }
         }
         Risk::Moved => Description::new(
             risk.reason(change.base.world),
@@ -106,6 +109,10 @@ fn describe(change: &ChangeSet<'_>, id: ObjectId, risk: Risk) -> Option<Descript
             "is deleted by the upgrade, because it is a hook",
             "set `spec.upgrade.disableHooks: true`, or remove the upgrade from the events of the hook",
         ),
+        Risk::Uninstalled => Description::new(
+            "may be deleted, because the upgrade fails and its remediation uninstalls the release",
+            "make the upgrade valid, or set `spec.upgrade.remediation.strategy: rollback`",
+        ),
         Risk::InBetween {
             state,
             cause,
@@ -116,6 +123,19 @@ fn describe(change: &ChangeSet<'_>, id: ObjectId, risk: Risk) -> Option<Descript
         Risk::Destroyed => return None,
     };
     Some(description)
+}
+
+/// Explains that the rollback of a release is no protection for an object that its upgrade deletes.
+fn rollback_note(change: &ChangeSet<'_>, id: ObjectId) -> Option<EcoString> {
+    let old = change.base.world.component(id.component())?;
+    let new = change
+        .head
+        .component(change.head.find(&old.home, &old.key)?)?;
+
+    let is_rolled_back = Remediation::of(new) == Some(Remediation::Rollback)
+        && transition::reinstall_reason(old, new).is_none();
+    is_rolled_back
+        .then(|| "if the upgrade then fails, the rollback creates it again without its data".into())
 }
 
 fn describe_in_between(
