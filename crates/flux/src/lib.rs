@@ -82,8 +82,8 @@ pub mod internal {
     pub use crate::inputs::mirror::{CopyOrigin, open_index};
     pub use crate::release::chart::{ChartFile, ChartPart, Manual};
     pub use crate::release::compose::effects::{
-        Charts, Derived, Layer, Mixture, Probe, Published, Setting, TemplateLine, field_at,
-        unread_values,
+        Charts, Derived, Layer, LivePair, LiveRelease, LiveReleases, Mixture, Probe, Published,
+        ReleaseVersion, RunningCluster, Setting, TemplateLine, field_at, unread_values,
     };
     pub use crate::repository::files::{
         Address, ComponentFiles, FileLog, Listings, LocalCopy, Publication, publications,

@@ -22,7 +22,7 @@ const VERSION_LABELS: [&str; 3] = [
 impl<'a> Changes<'a> {
     /// Lists all differences with their effect. `linked` is the graph of the head.
     pub fn diff(&self, linked: &Linked<'_>) -> EntrypointDiff {
-        let secrets = [self.compared.base, self.compared.head].map(Secrets::new);
+        let secrets = Secrets::of_both(self.compared);
         let directory = self.compared.head.entrypoint.as_str();
         let mut result = EntrypointDiff {
             entrypoint: if directory.is_empty() { "." } else { directory }.into(),

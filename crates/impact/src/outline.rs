@@ -78,7 +78,7 @@ pub fn rows(changes: &Changes<'_>) -> Vec<Row> {
         }
     }
 
-    let secrets = [changes.compared.base, changes.compared.head].map(Secrets::new);
+    let secrets = Secrets::of_both(changes.compared);
     let mut rows: Vec<Row> = Vec::new();
     let mut positions = FxHashMap::default();
     for ((subject, is_own, owner), edits) in parts {

@@ -6,6 +6,7 @@ use kubeapi::internal::redact::{MASK, Matcher, credentials, decode, is_trivial, 
 use lint::internal::matcher;
 use model::{Component, Identity, RenderedEntrypoint};
 use rustc_hash::{FxHashMap, FxHashSet};
+use transition::Compared;
 use validation::internal::{chart_secrets, is_in_names};
 use yaml::Node;
 
@@ -39,7 +40,7 @@ impl Nearby {
                 .extend(component.into_iter().flat_map(|it| secrets.read_by(it)));
         }
         nearby.hides_digests = !nearby.values.is_empty();
-        nearby.with_releases(versions, |release, value| {
+        nearby.with_releases(versions, secrets, |release, value| {
             !is_trivial(value) && !is_in_names(release, value)
         })
     }
@@ -67,7 +68,7 @@ impl Nearby {
             from_charts: Matcher::default(),
             hides_digests: true,
         };
-        Some(own.with_releases(releases, |release, value| {
+        Some(own.with_releases(releases, secrets, |release, value| {
             release.key.name != value && release.key.namespace != value
         }))
     }
@@ -75,14 +76,20 @@ impl Nearby {
     fn with_releases(
         mut self,
         releases: [Option<&Component>; 2],
+        secrets: &[Secrets<'_>; 2],
         keep: fn(&Component, &str) -> bool,
     ) -> Self {
-        for release in releases.into_iter().flatten() {
+        let mut all = Vec::new();
+        for (release, secrets) in releases.into_iter().zip(secrets) {
+            all.extend(release.into_iter().flat_map(|it| secrets.renderings(it)));
+        }
+
+        for release in &all {
             let values = rendered_secrets(release).flat_map(secret_data);
             self.values
                 .extend(values.filter(|value| keep(release, value)));
         }
-        let parts = releases.into_iter().flatten().flat_map(chart_secrets);
+        let parts = all.into_iter().flat_map(chart_secrets);
         self.from_charts = Matcher::exact(parts, MASK);
         self
     }
@@ -152,14 +159,23 @@ pub(crate) struct Secrets<'a> {
     by_name: FxHashMap<[&'a str; 2], Vec<&'a Node>>,
     /// The HelmReleases whose chart renders a Secret.
     releases: FxHashMap<&'a Identity, &'a Component>,
+    /// The installations of the releases that are rendered as upgrades, in either revision.
+    installations: &'a [Component],
 }
 
 impl<'a> Secrets<'a> {
-    pub fn new(entrypoint: &'a RenderedEntrypoint) -> Self {
+    /// Returns the Secrets of the base and of the head.
+    pub fn of_both(compared: Compared<'a>) -> [Self; 2] {
+        let installations = compared.transition.effects.installations();
+        [compared.base, compared.head].map(|entrypoint| Secrets::new(entrypoint, installations))
+    }
+
+    fn new(entrypoint: &'a RenderedEntrypoint, installations: &'a [Component]) -> Self {
         let mut secrets = Secrets {
             entrypoint,
             by_name: FxHashMap::default(),
             releases: FxHashMap::default(),
+            installations,
         };
         for component in &entrypoint.components {
             for secret in component
@@ -175,7 +191,9 @@ impl<'a> Secrets<'a> {
             }
 
             if let Some(release) = &component.object
-                && rendered_secrets(component)
+                && secrets
+                    .renderings(component)
+                    .flat_map(rendered_secrets)
                     .flat_map(secret_data)
                     .next()
                     .is_some()
@@ -185,6 +203,16 @@ impl<'a> Secrets<'a> {
         }
 
         secrets
+    }
+
+    /// Iterates over a release and its installations.
+    fn renderings<'s>(
+        &'s self,
+        release: &'s Component,
+    ) -> impl Iterator<Item = &'s Component> + use<'s> {
+        let installations: &'s [Component] = self.installations;
+        let own = installations.iter().filter(|it| it.key == release.key);
+        std::iter::once(release).chain(own)
     }
 
     /// Returns the plaintext values of the Secrets that a component or its ancestors read.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::EcoString;
 use model::internal::{EditedValue, ValueChange};
-use model::{ComponentId, ObjectId};
+use model::{Component, ComponentId, ObjectId};
 
 use crate::InactiveDeletion;
 use crate::intermediate::Intermediate;
@@ -35,6 +35,11 @@ pub struct Releases {
     pub values: Vec<(ComponentId, ValueChange)>,
     /// The action for each release that both revisions render.
     pub upgrades: BTreeMap<ComponentId, Upgrade>,
+    /// The releases that would use an API which the change adds, but are not upgraded.
+    pub missing_new_apis: Vec<ComponentId>,
+    /// The installations that upgrades have replaced in either revision. A password in the values
+    /// may reach a Secret only there, and must still be masked.
+    pub installations: Vec<Component>,
     /// The workloads whose pod template has the revision of their release or of its source.
     pub revised: BTreeSet<ObjectId>,
     /// The states in which releases have only a part of the change.
@@ -69,6 +74,11 @@ impl Effects {
     /// Returns the action of helm-controller for a release of the head.
     pub fn upgrade(&self, release: ComponentId) -> Option<Upgrade> {
         self.releases.as_ref()?.upgrades.get(&release).copied()
+    }
+
+    /// Returns [`Releases::installations`].
+    pub fn installations(&self) -> &[Component] {
+        self.releases.as_ref().map_or(&[], |it| &it.installations)
     }
 
     /// Whether a workload is among [`Releases::revised`].

@@ -11,9 +11,6 @@ use vfs::Tree;
 use super::{Gap, Weight};
 use crate::Snapshot;
 
-/// What a template uses to act differently in a cluster than in the simulated installation.
-const CLUSTER_STATE: [&str; 4] = ["lookup ", ".IsInstall", ".IsUpgrade", ".Release.Revision"];
-
 /// The files that a change edits.
 pub(super) struct EditedFiles<'a> {
     trees: Sides<&'a Tree>,
@@ -42,6 +39,15 @@ impl<'a> EditedFiles<'a> {
         let mut gaps = Vec::new();
 
         for (id, component) in head.iter().filter(|(_, it)| it.is_rendered()) {
+            if snapshot
+                .probe(head, id)
+                .is_some_and(|it| it.has_unknown_upgrade())
+            {
+                let reason = "it was checked as an installation, because its upgrades need \
+                              objects or values that are not in Git";
+                gaps.push(Gap::new(Weight::Notice, &component.key, reason));
+            }
+
             let Some(files) = snapshot.files(&head.entrypoint, id) else {
                 continue;
             };
@@ -98,7 +104,6 @@ impl Edit {
             return None;
         }
 
-        let mentions = |word: &&str| self.old.contains(word) || self.new.contains(word);
         let is_random = release.objects().iter().any(|object| {
             // The path of a template starts with the chart's name instead of its directory.
             let path = object
@@ -109,7 +114,7 @@ impl Edit {
                 && path.is_some_and(|(_, path)| self.path.ends_with(path))
         });
 
-        let part = if CLUSTER_STATE.iter().any(mentions) {
+        let part = if self.old.contains("lookup ") || self.new.contains("lookup ") {
             "parts that depend on the cluster"
         } else if is_random {
             "random values"

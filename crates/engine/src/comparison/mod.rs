@@ -9,6 +9,7 @@ mod states;
 mod suppressed;
 pub(crate) mod touched;
 mod uncompared;
+mod upgrades;
 pub(crate) mod values;
 
 use std::panic::AssertUnwindSafe;
@@ -154,8 +155,11 @@ impl Comparison {
         let mut repairs = Vec::new();
         if revisions.head.options.is_review {
             repairs = review::restore_failed(revisions)?;
+        }
+        upgrades::render(revisions)?;
+        if revisions.head.options.is_review {
             review::carry_unavailable(revisions)?;
-            // Both steps can render again, which can make other digests differ.
+            // These steps can render again, which can make other digests differ.
             review::restore_secret_values(revisions)?;
         }
 

@@ -2,6 +2,7 @@
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
 use flux::internal::{Mixture, Probe};
@@ -38,6 +39,8 @@ struct Release<'a> {
 struct Prediction {
     ids: Sides<ComponentId>,
     upgrade: Upgrade,
+    /// Whether it is among [`Releases::missing_new_apis`].
+    misses_new_api: bool,
     /// The results that it can install before that of the head.
     mixtures: Vec<(Lag, State)>,
 }
@@ -59,6 +62,7 @@ pub(super) fn predict(compared: Compared<'_>, snapshots: Sides<&Snapshot>) -> Re
             Prediction {
                 ids: release.ids,
                 upgrade,
+                misses_new_api: upgrade == Upgrade::Skipped && release.uses_new_api(),
                 mixtures: release.mixtures(compared, &edited, upgrade),
             }
         })
@@ -68,14 +72,37 @@ pub(super) fn predict(compared: Compared<'_>, snapshots: Sides<&Snapshot>) -> Re
         .iter()
         .map(|it| (it.ids.head, it.upgrade))
         .collect();
+    let missing_new_apis = predictions
+        .iter()
+        .filter(|it| it.misses_new_api)
+        .map(|it| it.ids.head)
+        .collect();
     let states = intermediate_states(compared, snapshots.head, predictions);
 
     Releases {
         revised: revised(compared.head, &upgrades, snapshots.head),
         values,
         upgrades,
+        missing_new_apis,
+        installations: installations(compared.base, snapshots.base)
+            .chain(installations(compared.head, snapshots.head))
+            .collect(),
         states,
     }
+}
+
+/// Iterates over the [`Releases::installations`] of one revision.
+fn installations(
+    rendered: &RenderedEntrypoint,
+    snapshot: &Snapshot,
+) -> impl Iterator<Item = Component> {
+    rendered.iter().filter_map(|(id, release)| {
+        let objects = snapshot.probe(rendered, id)?.replaced_installation()?;
+        Some(Component {
+            state: State::Rendered(objects),
+            ..release.clone()
+        })
+    })
 }
 
 /// Returns the states between the revisions.
@@ -127,7 +154,7 @@ fn revised(
 /// Returns the indices of the objects whose pod template has the revision of the release or of its
 /// source.
 fn revised_objects(release: &Component, probe: &Probe<'_>) -> Vec<usize> {
-    let second = LazyCell::new(|| probe.second_revision().unwrap_or_default());
+    let next = LazyCell::new(|| probe.next_revision().unwrap_or_default());
     let mut indices = Vec::new();
 
     for (index, object) in release.objects().iter().enumerate() {
@@ -144,11 +171,7 @@ fn revised_objects(release: &Component, probe: &Probe<'_>) -> Vec<usize> {
             continue;
         }
 
-        // Every release is rendered as revision 1, so most charts need no second look.
-        if !has_text(template, ends_with_one) {
-            continue;
-        }
-        let mut versions = second
+        let mut versions = next
             .iter()
             .filter(|other| other.identity == object.identity);
         if versions.any(|other| other.node.path(POD_TEMPLATE) != Some(template)) {
@@ -163,12 +186,6 @@ fn has_text(node: &Node, predicate: impl Fn(&str) -> bool) -> bool {
     let mut is_found = false;
     node.each_scalar(&mut |_, scalar| is_found |= scalar.as_str().is_some_and(&predicate));
     is_found
-}
-
-/// Whether a text ends with the number 1, as `web-1` does, unlike `11` or `2.1`.
-fn ends_with_one(text: &str) -> bool {
-    text.strip_suffix('1')
-        .is_some_and(|rest| !rest.ends_with(|c: char| c.is_ascii_digit() || c == '.'))
 }
 
 impl<'a> Release<'a> {
@@ -236,6 +253,15 @@ impl<'a> Release<'a> {
         }
 
         Upgrade::Skipped
+    }
+
+    /// Whether the objects differ, and the chart looks for an API that the change adds.
+    fn uses_new_api(&self) -> bool {
+        let Sides { base, head } = self.components.map(Component::objects);
+        let mut pairs = base.iter().zip(head);
+        let is_same = base.len() == head.len()
+            && pairs.all(|(old, new)| Arc::ptr_eq(old, new) || old.node == new.node);
+        !is_same && self.probes.head.finds_new_api(&self.probes.base)
     }
 
     /// Whether the chart's source is the checked repository, so that the change is its new revision.
@@ -385,6 +411,7 @@ impl<'a> Release<'a> {
             chart: side(chart),
             spec: side(Late::Spec),
             sources: side(Late::Sources),
+            head: self.probes.head,
         };
         mixture.render()
     }

@@ -64,6 +64,8 @@ pub struct RenderOptions<'a> {
     pub is_review: bool,
     /// The objects of components that cannot be built.
     pub(crate) stand_ins: flux::internal::StandIns,
+    /// The releases that were rendered for a running cluster.
+    pub(crate) live_releases: flux::internal::LiveReleases,
     /// The releases whose Secrets differ from those of the other revision, and so need their values.
     pub(crate) compared_secrets: BTreeSet<model::ComponentKey>,
     /// The earlier revisions that some of `stand_ins` come from.
@@ -163,6 +165,7 @@ impl Project {
             is_cancelled: &|| options.cancellation.is_stopped(),
             builds_inactive: options.builds_inactive,
             stand_ins: Some(&options.stand_ins).filter(|it| !it.is_empty()),
+            live_releases: Some(&options.live_releases),
             compared_secrets: Some(&options.compared_secrets),
             is_comparison: options.is_comparison,
             entrypoints: &own_settings,
@@ -287,12 +290,17 @@ impl Project {
         .with_fetch_notices(fetch_notices.unwrap_or_default())
         .with_shard(shard)
         .with_builds(charts, files)
+        .with_live_releases(&options.live_releases)
         .with_secrets_of(&options.earlier)
         .with_catalog(catalog);
 
         let redactor = snapshot.redactor();
-        // The origin of a stand-in's values is unknown, and may be a Secret.
-        if cluster_file.is_none() && options.stand_ins.is_empty() {
+        // The origin of a stand-in's values is unknown, and may be a Secret. So may a value that an
+        // upgrade preserves.
+        if cluster_file.is_none()
+            && options.stand_ins.is_empty()
+            && !options.live_releases.has_results()
+        {
             let is_secret = |text: &str| redactor.contains_secret(text);
             pool::install(|| unstored.persist(cache.builds(), &is_secret));
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use config::Config;
 use ecow::EcoString;
-use flux::internal::{Charts, ComponentFiles, FileLog, Probe, with_new_addresses};
+use flux::internal::{Charts, ComponentFiles, FileLog, LiveReleases, Probe, with_new_addresses};
 use link::internal::Catalog;
 use lint::{Notice, Redactor};
 use model::{Component, ComponentId, RenderedEntrypoint, Repository};
@@ -24,6 +24,7 @@ pub struct Snapshot {
     contents: Arc<Contents>,
     shard: Option<Arc<ShardInfo>>,
     builds: Arc<AssertUnwindSafe<(Charts, FileLog)>>,
+    live_releases: Arc<AssertUnwindSafe<LiveReleases>>,
     catalog: Catalog,
     fetch_notices: Arc<[EcoString]>,
 }
@@ -69,6 +70,7 @@ impl Snapshot {
             contents: Arc::new(contents),
             shard: None,
             builds: Arc::default(),
+            live_releases: Arc::default(),
             catalog: Catalog::default(),
             fetch_notices: Arc::default(),
         }
@@ -89,6 +91,14 @@ impl Snapshot {
     pub(crate) fn with_builds(self, charts: Charts, files: FileLog) -> Self {
         let builds = Arc::new(AssertUnwindSafe((charts, files)));
         Snapshot { builds, ..self }
+    }
+
+    pub(crate) fn with_live_releases(self, releases: &LiveReleases) -> Self {
+        let live_releases = Arc::new(AssertUnwindSafe(releases.clone()));
+        Snapshot {
+            live_releases,
+            ..self
+        }
     }
 
     pub(crate) fn with_catalog(self, catalog: Catalog) -> Self {
@@ -161,7 +171,10 @@ impl Snapshot {
         entrypoint: &RenderedEntrypoint,
         id: ComponentId,
     ) -> Option<Probe<'_>> {
-        self.builds.0.0.release(&entrypoint.entrypoint, id)
+        let path = &entrypoint.entrypoint;
+        let probe = self.builds.0.0.release(path, id)?;
+        let release = entrypoint.component(id)?;
+        Some(probe.with_live(self.live_releases.get(path, &release.home, &release.key)))
     }
 
     /// Returns the snapshot's place among the shards, if one was requested.

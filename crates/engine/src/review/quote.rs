@@ -86,9 +86,12 @@ impl<'a> Quoter<'a> {
     fn secrets(&self) -> &[String] {
         self.secrets.get_or_init(|| {
             let snapshots = [self.comparison.base(), self.comparison.head()].into_iter();
+            let entrypoints = self.comparison.entrypoints();
+            let installations = entrypoints.flat_map(|it| it.transition.effects.installations());
             snapshots
                 .flat_map(|snapshot| snapshot.entrypoints())
                 .flat_map(|entrypoint| &entrypoint.components)
+                .chain(installations)
                 .flat_map(unrecognised_values)
                 .collect()
         })

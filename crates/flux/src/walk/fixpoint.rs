@@ -21,7 +21,7 @@ use crate::support::in_cluster::InCluster;
 use crate::walk::capabilities::ClusterCapabilities;
 use crate::walk::component::{Cluster, KustomizeController, Slot};
 use crate::walk::plan::{ComponentInputs, Plan};
-use crate::walk::{StandIns, build, job_order};
+use crate::walk::{StandIns, build, helm_release, job_order};
 use crate::workspace::Workspace;
 
 /// A walk from one entrypoint.
@@ -170,13 +170,20 @@ impl<'a> Walk<'a> {
             defined += outcome.definitions.components.len();
             if let Some(slot) = self.slots.get_mut(index) {
                 slot.set_result(outcome);
+                helm_release::use_live_result(workspace, &self.entrypoint.path, slot);
             }
         }
 
         if let Some(stand_ins) = self.stand_ins {
             for index in planned {
                 if let Some(slot) = self.slots.get_mut(index) {
+                    let inputs = slot.release.inputs.as_ref().map(Arc::as_ptr);
                     stand_ins.apply(&self.entrypoint.path, slot, &workspace.summaries);
+
+                    // The release of an earlier commit can have been upgraded too.
+                    if inputs != slot.release.inputs.as_ref().map(Arc::as_ptr) {
+                        helm_release::use_live_result(workspace, &self.entrypoint.path, slot);
+                    }
                 }
             }
         }

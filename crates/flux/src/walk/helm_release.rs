@@ -19,6 +19,7 @@ use crate::release::compose::effects::Inputs;
 use crate::release::compose::{self, Release, RenderError, Request, chart_span};
 use crate::support::usage::Usage;
 use crate::walk::build::{JobResult, state};
+use crate::walk::component::Slot;
 use crate::workspace::Workspace;
 
 /// The resolved inputs of a HelmRelease.
@@ -116,6 +117,8 @@ pub(crate) fn build(
         chart,
         provided: inputs.values.clone(),
         capabilities: inputs.capabilities.clone(),
+        helm3: inputs.helm3,
+        installation: Arc::new(release.clone()),
     });
     if let Some(own) = &own {
         own.locate_problems(&mut usage, &mut release.problems, &workspace.source_map);
@@ -169,6 +172,35 @@ pub(crate) fn build(
     }
 }
 
+/// Replaces the installation of a release with its result in a running cluster, if there is one.
+pub(super) fn use_live_result(workspace: &Workspace<'_>, entrypoint: &EcoString, slot: &mut Slot) {
+    let (Some(all), Some(inputs)) = (workspace.live_releases, &slot.release.inputs) else {
+        return;
+    };
+    let Some(live) = all.get(entrypoint, &slot.flux_cluster, &slot.key) else {
+        return;
+    };
+    let Some(result) = live.result.clone().filter(|_| live.has_inputs(inputs)) else {
+        return;
+    };
+
+    // Only the installation looks for unread values, but its violations of a schema are obsolete.
+    let is_unread = |problem: &Problem| matches!(problem, Problem::UnreadValues { .. });
+    slot.problems.retain(is_unread);
+    slot.problems
+        .extend(result.problems.into_iter().filter(|it| !is_unread(it)));
+    if !inputs.installation.has_objects() && result.outcome != Outcome::Failed {
+        slot.usage.value_problems.clear();
+        slot.usage.value_spans.clear();
+    }
+
+    workspace.source_map.include(&live.source_map);
+    slot.definitions = extract(&result.objects, &workspace.summaries);
+    slot.release.hook_events = result.hook_events;
+    slot.release.has_digests = false;
+    slot.state = state(result.outcome, result.objects);
+}
+
 fn render(
     workspace: &Workspace<'_>,
     key: &ComponentKey,
@@ -188,6 +220,7 @@ fn render(
             provided: &inputs.values,
             capabilities: &inputs.capabilities,
             helm3: inputs.helm3,
+            action: None,
             settings: workspace.settings,
             source_map,
             usage: &usage,

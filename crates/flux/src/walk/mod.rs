@@ -46,7 +46,7 @@ pub use new_address::with_new_addresses;
 use crate::cache::Unstored;
 use crate::entrypoint::discovery::Evidence;
 use crate::entrypoint::owners::Scanned;
-use crate::release::compose::effects::Charts;
+use crate::release::compose::effects::{Charts, LiveReleases};
 use crate::repository::build_inputs::BuildInputs;
 use crate::repository::files::FileLog;
 use crate::repository::{evidence, helmfile, unreached};
@@ -130,6 +130,8 @@ pub struct WalkOptions<'a> {
     pub builds_inactive: bool,
     /// The objects of components that cannot be built.
     pub stand_ins: Option<&'a StandIns>,
+    /// The results that replace the installations of releases.
+    pub live_releases: Option<&'a LiveReleases>,
     /// The releases that need the values of their Secrets, even if these are optional.
     pub compared_secrets: Option<&'a BTreeSet<ComponentKey>>,
     /// Whether a root's manifest declares it even if it looks like a template or an add-on.
@@ -154,6 +156,7 @@ impl<'a> WalkOptions<'a> {
             scanned: None,
             builds_inactive: false,
             stand_ins: None,
+            live_releases: None,
             compared_secrets: None,
             is_comparison: false,
             entrypoints: &[],
@@ -186,6 +189,7 @@ pub fn render_with(
     workspace.head_settings = options.head_settings;
     workspace.controller_args = options.controller_args;
     workspace.builds_inactive = options.builds_inactive;
+    workspace.live_releases = options.live_releases;
     workspace.compared_secrets = options.compared_secrets;
     workspace.is_comparison = options.is_comparison;
     workspace.is_cancelled = options.is_cancelled;

@@ -23,7 +23,7 @@ use crate::inputs::mirror::{
 };
 use crate::objects::source::definition::{FileFilter, IgnoreRules};
 use crate::release::chart::{self, ChartCache, ChartRequest, LazyChart, LoadError};
-use crate::release::compose::effects::ReleaseLog;
+use crate::release::compose::effects::{LiveReleases, ReleaseLog};
 use crate::repository::files::{FileLog, Reads};
 use crate::support::memo::lock;
 use crate::support::usage::UsageLog;
@@ -118,6 +118,8 @@ pub(crate) struct Workspace<'a> {
     pub is_cancelled: &'a (dyn Fn() -> bool + Sync),
     /// The releases that need the values of their Secrets, because these are compared.
     pub compared_secrets: Option<&'a BTreeSet<ComponentKey>>,
+    /// The results that replace the installations of releases.
+    pub live_releases: Option<&'a LiveReleases>,
     pub summaries: Arc<Summaries>,
     /// Set if builds are reused.
     pub cached: Option<CachedBuilder<'a>>,
@@ -148,6 +150,7 @@ impl<'a> Workspace<'a> {
             is_comparison: false,
             is_cancelled: &|| false,
             compared_secrets: None,
+            live_releases: None,
             summaries: Arc::default(),
             cached: None,
             chart_cache: Arc::default(),

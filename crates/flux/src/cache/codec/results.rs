@@ -1,6 +1,6 @@
 //! The binary forms of the results of builds.
 
-use helm::internal::CapabilityReads;
+use helm::internal::{CapabilityReads, Query};
 use kustomize::{DirectoryUse, EntryTarget, EntryUse, Gvk, ResId, Selector, Trace};
 use model::internal::{FluxChange, ValueFault, ValueProblem, VariableUse};
 use model::{Fault, Identity, Object, Problem, Reference, Template, VariableScope};
@@ -10,7 +10,7 @@ use yaml::{Origin, Span};
 use super::{Codec, Decoder, Encoder, codec_enum, codec_struct};
 use crate::build::{Built, Outcome};
 use crate::objects::apis::ApiQueries;
-use crate::release::compose::Release;
+use crate::release::compose::{Release, StateReads};
 use crate::support::usage::{Dropped, Usage, VersionDependent};
 
 codec_struct!(ApiQueries { reads });
@@ -30,7 +30,19 @@ codec_struct!(Release {
     objects,
     problems,
     api_queries,
-    hook_events
+    hook_events,
+    reads
+});
+codec_struct!(StateReads {
+    action,
+    revision,
+    lookups
+});
+codec_struct!(Query {
+    api_version,
+    kind,
+    namespace,
+    name
 });
 codec_struct!(Identity {
     group,

@@ -2,9 +2,10 @@
 //! apply.
 //!
 //! The steps follow the controller: merge the values, collect the CRDs in `crds/`, render the
-//! chart for a first install, and run the post-renderers (there is always at least one). The
+//! chart for an [`Action`], and run the post-renderers (there is always at least one). The
 //! label and annotations that Helm adds at apply time are out of scope.
 
+mod action;
 pub(crate) mod effects;
 mod file_size;
 mod objects;
@@ -31,6 +32,7 @@ use crate::objects::apis::ApiQueries;
 use crate::objects::values::ValuesSource;
 use crate::release::chart::{ChartRequest, LoadedChart};
 use crate::support::usage::VersionDependent;
+pub(crate) use action::{Action, StateReads};
 use effects::Experiment;
 use values::MergedValues;
 
@@ -49,12 +51,33 @@ pub(crate) struct Request<'a> {
     pub capabilities: &'a Capabilities,
     /// Whether the controller uses Helm 3 defaults, where hooks bypass the post-renderers.
     pub helm3: bool,
+    /// The action in a running cluster, or `None` for an installation into an empty one.
+    pub action: Option<&'a Action>,
     pub settings: &'a Settings,
     pub source_map: &'a Arc<SourceMap>,
     /// Receives the inputs that the release uses.
     pub usage: &'a RefCell<crate::support::usage::Usage>,
     /// Receives the reads of all renders of the release.
     pub reads: RefCell<Reads>,
+}
+
+impl Request<'_> {
+    /// Returns the name of the Helm action, which is also the key of its settings in `spec`.
+    fn action_name(&self) -> &'static str {
+        if self.action.is_some_and(Action::is_upgrade) {
+            "upgrade"
+        } else {
+            "install"
+        }
+    }
+
+    fn is_later(&self) -> bool {
+        self.action.is_some_and(|action| action.is_later)
+    }
+
+    fn skips_schema(&self) -> bool {
+        flag(self.object, self.action_name(), "disableSchemaValidation")
+    }
 }
 
 /// The result of rendering a release.
@@ -67,6 +90,15 @@ pub(crate) struct Release {
     pub api_queries: ApiQueries,
     /// The events of all hooks, including those that are not among the objects.
     pub hook_events: Vec<EcoString>,
+    /// What the chart has read of the cluster's state.
+    pub reads: StateReads,
+}
+
+impl Release {
+    /// Whether the chart rendered, even if some values are unknown.
+    pub fn has_objects(&self) -> bool {
+        matches!(self.outcome, Outcome::Rendered | Outcome::Partial(_))
+    }
 }
 
 /// An error that prevents a release from rendering.
@@ -96,7 +128,14 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
         crate::release::chart::with_contracts(request.loaded.package.chart(), &merged.values);
 
     let mut hook_events = Vec::new();
-    let result = run(request, &merged, &mut problems, &mut hook_events);
+    let mut state_reads = StateReads::default();
+    let result = run(
+        request,
+        &merged,
+        &mut problems,
+        &mut hook_events,
+        &mut state_reads,
+    );
     let reads = request.reads.take();
     for url in reads.remote_schemas {
         request
@@ -127,6 +166,7 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
         Err(error) => {
             return Release {
                 api_queries,
+                reads: state_reads,
                 ..from_error(error)
             };
         }
@@ -138,6 +178,7 @@ pub(crate) fn compose(request: &Request<'_>) -> Release {
         problems,
         api_queries,
         hook_events,
+        reads: state_reads,
     }
 }
 
@@ -169,6 +210,7 @@ pub(crate) fn from_error(error: RenderError) -> Release {
         problems,
         api_queries: ApiQueries::default(),
         hook_events: Vec::new(),
+        reads: StateReads::default(),
     }
 }
 
@@ -178,11 +220,12 @@ fn run(
     merged: &MergedValues,
     problems: &mut Vec<Problem>,
     hook_events: &mut Vec<EcoString>,
+    state_reads: &mut StateReads,
 ) -> Result<Vec<Arc<Object>>, RenderError> {
-    let release = release(request.key, request.spec);
+    let release = release(request.key, request.spec, request.action);
     let values = &merged.values;
     let has_markers = unknown::contains_marker(values);
-    let skip_schema = install_flag(request, "disableSchemaValidation");
+    let skip_schema = request.skips_schema();
     request.reads.borrow_mut().values = Some(ValueReads::default());
 
     let mut first = render(request, &release, values, skip_schema);
@@ -197,6 +240,13 @@ fn run(
     }
 
     let value_reads = request.reads.borrow_mut().values.take().unwrap_or_default();
+    let fields = value_reads.of_release();
+    *state_reads = StateReads {
+        action: fields.may_read("IsInstall") || fields.may_read("IsUpgrade"),
+        revision: fields.may_read("Revision"),
+        lookups: std::mem::take(&mut request.reads.borrow_mut().lookups.queries),
+    };
+
     let looked_up = first.as_ref().is_err_and(helm::Error::looked_up);
     let first = first.map_err(|error| eco_format!("{error}"));
     let mut calls = Vec::new();
@@ -217,12 +267,18 @@ fn run(
         Ok(mut objects) => {
             let unstable = unstable::detect(request, &release, values, calls, &mut objects);
             problems.extend(unstable);
-            let experiment = Experiment::new(request, &release, values, Some(value_reads));
-            if let Some(experiment) = experiment {
+
+            // The installation has already found the problems with the values.
+            if request.action.is_none()
+                && let Some(experiment) =
+                    Experiment::new(request, &release, values, Some(value_reads))
+            {
                 let found = experiment.problems(problems);
                 request.usage.borrow_mut().value_problems = found;
             }
-            if has_markers {
+
+            // `lookup` and preserved values can also bring unknown values.
+            if has_markers || request.action.is_some() {
                 objects.iter_mut().for_each(unknown::mark);
             }
             Ok(objects)
@@ -240,7 +296,8 @@ fn run(
                     .ok_or_else(|| RenderError::Unknown(eco_format!("{doubt}: {message}")))?,
             };
             let message = eco_format!(
-                "Helm install failed for release {}/{} with chart {}@{}: {message}",
+                "Helm {} failed for release {}/{} with chart {}@{}: {message}",
+                request.action_name(),
                 release.namespace,
                 release_name(request.key, request.spec),
                 request.loaded.name,
@@ -322,6 +379,7 @@ fn render(
     let options = Options {
         // A render hook cannot reproduce results that depend on the call site.
         uniform: request.settings.engine.is_some(),
+        again: request.is_later(),
         ..Options::default()
     };
     render_with(request, release, values, &options, skip_schema)
@@ -334,7 +392,7 @@ fn render_again(
     values: &Data,
 ) -> Result<Output, helm::Error> {
     let options = Options {
-        again: true,
+        again: !request.is_later(),
         ..Options::default()
     };
     // The first render has already validated the schema.
@@ -379,21 +437,21 @@ fn with_engine(
         values,
         release,
         capabilities: request.capabilities,
-        skip_schema: install_flag(request, "disableSchemaValidation"),
+        skip_schema: request.skips_schema(),
     };
     engine.helm(&render, native)
 }
 
 fn without_hooks(request: &Request<'_>, mut output: Output) -> Output {
-    if install_flag(request, "disableHooks") {
+    if flag(request.object, "install", "disableHooks") {
         output.hooks.clear();
     }
     output
 }
 
-/// Whether a flag in `spec.install` is set.
-fn install_flag(request: &Request<'_>, field: &str) -> bool {
-    let node = request.object.path(&["spec", "install", field]);
+/// Whether a flag in `spec.install` or `spec.upgrade` of a HelmRelease is set.
+fn flag(object: &Node, action: &str, field: &str) -> bool {
+    let node = object.path(&["spec", action, field]);
     node.and_then(Node::as_bool) == Some(true)
 }
 
@@ -420,13 +478,13 @@ pub(crate) fn version_span(object: &Node) -> Span {
         .unwrap_or_else(|| chart_span(object))
 }
 
-/// Returns the first install of a release.
-fn release(key: &ComponentKey, spec: &HelmReleaseSpec) -> helm::Release {
+/// Returns `.Release` for an action, or else for the first install.
+fn release(key: &ComponentKey, spec: &HelmReleaseSpec, action: Option<&Action>) -> helm::Release {
     helm::Release {
         name: shorten_name(&release_name(key, spec)).into(),
         namespace: namespace(key, spec).into(),
-        revision: 1,
-        is_upgrade: false,
+        revision: action.map_or(action::FIRST_REVISION, |action| action.revision),
+        is_upgrade: action.is_some_and(Action::is_upgrade),
     }
 }
 

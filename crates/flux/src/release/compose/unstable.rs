@@ -77,7 +77,7 @@ fn record_placeholders(first: &mut [Arc<Object>], second: &[Arc<Object>]) {
 }
 
 /// Returns the JSON pointers of the smallest subtrees that differ.
-fn differences(node: &Node, other: Option<&Node>) -> Vec<EcoString> {
+pub(super) fn differences(node: &Node, other: Option<&Node>) -> Vec<EcoString> {
     let other = match other {
         Some(other) if node == other => return Vec::new(),
         Some(other) if has_same_keys(node, other) => other,

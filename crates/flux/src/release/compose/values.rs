@@ -133,6 +133,11 @@ pub(super) fn merge(request: &Request<'_>) -> Result<MergedValues, Error> {
         }
     }
     merged.values = layers.finish();
+
+    if let Some(preserved) = request.action.and_then(|it| it.preserved.as_ref()) {
+        let new = std::mem::replace(&mut merged.values, preserved.supplied.clone());
+        data::merge(&mut merged.values, &new);
+    }
     Ok(merged)
 }
 

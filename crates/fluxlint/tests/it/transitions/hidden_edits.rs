@@ -45,7 +45,7 @@ fn an_edited_template_is_named_if_a_render_cannot_show_all_of_it() {
     let cluster = Some("charts/web/templates/all.yaml has parts that depend on the cluster");
 
     for (value, notice) in [
-        ("{{ if .Release.IsUpgrade }}«a|b»{{ end }}", cluster),
+        ("{{ if .Release.IsUpgrade }}«a|b»{{ end }}", None),
         (
             r#"{{ if lookup "v1" "Secret" "default" "a" }}«a|b»{{ end }}"#,
             cluster,

@@ -1,9 +1,10 @@
-//! FL-D011: a chart in Git is edited, and Flux keeps the old package.
+//! FL-D011: a chart would render differently, but Flux does not upgrade its release.
 
+use model::ComponentId;
 use model::internal::ValueChange;
 
 use crate::message::message;
-use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink};
+use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-D011",
@@ -11,11 +12,50 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Warning,
     evidence: Evidence::Authoritative,
     question: FindingSource::Render,
-    summary: "a chart or values file in Git is edited without a new chart version",
+    summary: "a chart would render differently, but its release is not upgraded",
     check: |_, sink| sink.check_change(check),
 };
 
 fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
+    report_edited_charts(change, sink);
+
+    if let Some(releases) = &change.effects.releases {
+        for id in &releases.missing_new_apis {
+            report_new_api(change, *id, sink);
+        }
+    }
+}
+
+fn report_new_api(change: &ChangeSet<'_>, id: ComponentId, sink: &mut Sink<'_>) {
+    let Some(release) = change.head.world.component(id) else {
+        return;
+    };
+    let names: Vec<_> = change
+        .edited()
+        .filter(|new| new.id.component() == id && new.object.hook().is_none())
+        .map(|new| phrases::object(new.identity()))
+        .collect();
+    if names.is_empty() {
+        return;
+    }
+
+    let message = message!(
+        "`{}` does not apply {} for the new API, because nothing upgrades the release",
+        release.key,
+        phrases::summarise(&names)
+    );
+    sink.report([id.index()], message)
+        .key(change.head.name(id.index()))
+        .at(release.span())
+        .detail("a chart reads `.Capabilities` again only for a new version or new values")
+        .details(phrases::omitted(&names))
+        .help(
+            "once the CRD is installed, change a value or run `flux reconcile helmrelease --force`",
+        )
+        .done();
+}
+
+fn report_edited_charts(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     for (id, value_change) in change.effects.value_changes() {
         let ValueChange::Stale(version) = value_change else {
             continue;

@@ -61,11 +61,12 @@ impl Probe<'_> {
         let layers = self.inputs.layers(self.source_map);
         let earlier = base.map(|it| it.inputs.layers(it.source_map));
         let (mut found, mut edits) = split_overridden(&layers, earlier.as_ref());
-        let fallbacks = earlier
-            .iter()
-            .filter(|_| output.is_some())
-            .flat_map(|it| self.fallbacks(&layers, it));
-        found.extend(fallbacks);
+        if let Some(earlier) = &earlier
+            && output.is_some()
+            && !self.flag("upgrade", "preserveValues")
+        {
+            found.extend(self.fallbacks(&layers, earlier));
+        }
 
         let written = BTreeSet::from_iter(edits.iter().map(|it| it.path.clone()));
         let is_only_cause = has_same_chart && edits.len() == 1 && edits[0].old.is_some();
@@ -107,7 +108,7 @@ impl Probe<'_> {
                         .switch(&edit.path)
                         .is_some_and(|it| written.contains(&it));
                     let effect = experiment.word_for_switch(edit).or_else(|| {
-                        (is_suspect && !is_deliberate).then(|| experiment.idle(edit))?
+                        (is_suspect && !is_deliberate).then(|| self.idle(experiment, edit))?
                     });
                     found.push(result(
                         &edit.path,
@@ -121,6 +122,14 @@ impl Probe<'_> {
         }
 
         found
+    }
+
+    /// Detects a value on which neither an installation nor an upgrade depends.
+    fn idle(&self, installation: &Experiment<'_>, edit: &Edit) -> Option<EditEffect> {
+        let effect = installation.idle(edit)?;
+        let upgrade = self.as_upgrade();
+        let in_upgrade = upgrade.and_then(|probe| probe.experiment(|it| Some(it.idle(edit))));
+        in_upgrade.unwrap_or(Some(effect))
     }
 
     fn chart_default(&self, path: &[EcoString]) -> Option<Data> {

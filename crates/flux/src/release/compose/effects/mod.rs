@@ -6,6 +6,7 @@ mod anchors;
 mod derived;
 mod edits;
 mod experiment;
+mod installed;
 mod knowledge;
 mod layers;
 mod manual;
@@ -22,6 +23,7 @@ mod upgrade;
 
 pub use derived::Derived;
 pub(crate) use experiment::Experiment;
+pub use installed::{LivePair, LiveRelease, LiveReleases, ReleaseVersion, RunningCluster};
 pub use layers::{Layer, Setting};
 pub use path::field_at;
 pub use probe::{Charts, Probe};

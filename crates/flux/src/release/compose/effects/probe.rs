@@ -5,17 +5,18 @@ use std::sync::Arc;
 
 use ecow::EcoString;
 use helm::Data;
+use helm::internal::Reads;
 use model::internal::{ValueFault, display_path};
 use model::{ComponentId, ComponentKey, HelmReleaseSpec, Problem};
 use rustc_hash::FxHashMap;
 use yaml::{Node, SourceMap, Span};
 
 use super::layers::{Layers, Setting, file_values};
-use super::{Experiment, path};
+use super::{Experiment, LiveRelease, path};
 use crate::Settings;
 use crate::objects::values::ValuesSource;
 use crate::release::chart::{ChartLocation, ChartRequest, LazyChart, data};
-use crate::release::compose::{self, Request};
+use crate::release::compose::{self, Action, Release, Request};
 use crate::support::usage::Usage;
 
 /// The number of a release's problems that get a location of their own.
@@ -31,6 +32,9 @@ pub(crate) struct Inputs {
     pub chart: Arc<LazyChart>,
     pub provided: Vec<ValuesSource>,
     pub capabilities: Arc<helm::Capabilities>,
+    pub helm3: bool,
+    /// The result of installing it into an empty cluster.
+    pub installation: Arc<Release>,
 }
 
 impl Inputs {
@@ -125,6 +129,8 @@ impl Charts {
             inputs: self.releases.get(&(entrypoint.clone(), id))?,
             settings: &self.settings,
             source_map: self.source_map.as_ref()?,
+            live: None,
+            action: None,
         })
     }
 }
@@ -135,6 +141,10 @@ pub struct Probe<'a> {
     pub(super) inputs: &'a Inputs,
     pub(super) settings: &'a Settings,
     pub(super) source_map: &'a Arc<SourceMap>,
+    /// How it is rendered in a running cluster, if the change touches it.
+    pub(super) live: Option<&'a LiveRelease>,
+    /// The action of this probe's renders. By default they are installations.
+    pub(super) action: Option<&'a Action>,
 }
 
 impl Probe<'_> {
@@ -151,7 +161,7 @@ impl Probe<'_> {
         &self,
         work: impl FnOnce(Experiment<'_>) -> Option<T>,
     ) -> Option<T> {
-        let release = compose::release(&self.inputs.key, &self.inputs.spec);
+        let release = compose::release(&self.inputs.key, &self.inputs.spec, self.action);
         self.with_values(|request, values| work(Experiment::new(request, &release, &values, None)?))
     }
 
@@ -170,19 +180,25 @@ impl Probe<'_> {
     ) -> Option<T> {
         let inputs = self.inputs;
         let (loaded, usage) = (inputs.chart.load().ok()?, RefCell::default());
+        let preserved = self.action.and_then(|action| action.preserved.as_ref());
+        let with_old_defaults = preserved.map(|preserved| preserved.apply_to(&loaded));
+        let mut reads = Reads::default();
+        reads.lookups.cluster = self.action.and_then(|action| action.cluster.clone());
+
         let request = Request {
             key: &inputs.key,
             object: &inputs.object,
             spec: &inputs.spec,
-            loaded: &loaded,
+            loaded: with_old_defaults.as_ref().unwrap_or(&loaded),
             chart: Some(&inputs.request),
             provided: &inputs.provided,
             capabilities: &inputs.capabilities,
-            helm3: false,
+            helm3: inputs.helm3,
+            action: self.action,
             settings: self.settings,
             source_map: self.source_map,
             usage: &usage,
-            reads: RefCell::default(),
+            reads: RefCell::new(reads),
         };
         work(&request, compose::values::merge(&request).ok()?.values)
     }
@@ -243,6 +259,12 @@ impl Probe<'_> {
             return None;
         }
 
+        self.version_if_edited(base)
+            .or_else(|| self.as_upgrade()?.version_if_edited(base))
+    }
+
+    /// Returns the chart's version if `base` has the same one, but renders differently.
+    fn version_if_edited(&self, base: &Probe<'_>) -> Option<EcoString> {
         self.experiment(|new| {
             let version = &new.request.loaded.version;
             let is_stale = self.experiment_with_chart_of(base, |old| {

@@ -5,7 +5,6 @@ use model::internal::UNKNOWN_HASH;
 use model::{Rendered, State};
 use yaml::{Node, SourceMap};
 
-use super::knowledge::{Mention, Sources};
 use super::layers::Layers;
 use super::{Inputs, Probe};
 use crate::build::Outcome;
@@ -13,7 +12,7 @@ use crate::objects::spec::items;
 use crate::objects::values::ValuesSource;
 use crate::release::chart::BuildMetadata;
 use crate::release::compose::values::provided_text;
-use crate::release::compose::{self, compose};
+use crate::release::compose::{Action, compose};
 
 /// The fields of a HelmRelease, besides its chart and values, whose change causes an upgrade.
 const TRIGGERS: [&[&str]; 3] = [
@@ -30,6 +29,8 @@ pub struct Mixture<'a> {
     pub spec: Probe<'a>,
     /// The revision of the ConfigMaps and Secrets that both name in `valuesFrom`.
     pub sources: Probe<'a>,
+    /// The head, which determines the Helm action.
+    pub head: Probe<'a>,
 }
 
 impl Mixture<'_> {
@@ -56,6 +57,7 @@ impl Mixture<'_> {
         let probe = Probe {
             inputs: &inputs,
             source_map: &SourceMap::new(),
+            action: self.head.effective_action(),
             ..self.spec
         };
         let release = probe.with_values(|request, _| Some(compose(request)))?;
@@ -110,18 +112,32 @@ impl Probe<'_> {
         matches!(&self.inputs.request.metadata, BuildMetadata::Packaged(text) if text.contains(UNKNOWN_HASH))
     }
 
-    /// Returns the objects of the second revision, if the chart mentions that number.
-    pub fn second_revision(&self) -> Option<Vec<std::sync::Arc<model::Object>>> {
-        self.with_values(|request, values| {
-            let mention = Sources::new(request.loaded.package.chart(), &values)
-                .mention("Revision", &["Release"]);
-            let release = (mention == Mention::Qualified).then(|| helm::Release {
-                revision: 2,
-                ..compose::release(request.key, request.spec)
-            })?;
-            let output = compose::render(request, &release, &values, true).ok()?;
-            compose::objects::objects(request, &release, output).ok()
-        })
+    /// Returns the objects of the next revision, if the chart reads that number.
+    pub fn next_revision(&self) -> Option<Vec<std::sync::Arc<model::Object>>> {
+        let live = self.live.and_then(|live| live.result.as_ref());
+        if !live.unwrap_or(&self.inputs.installation).reads.revision {
+            return None;
+        }
+
+        let next = self
+            .effective_action()
+            .map_or(Action::UPGRADE, |current| Action {
+                revision: current.revision + 1,
+                ..current.clone()
+            });
+        Some(self.render_for(&next)?.objects)
+    }
+
+    /// Whether the same chart finds an API in `.Capabilities` that it did not find in `base`.
+    pub fn finds_new_api(&self, base: &Probe<'_>) -> bool {
+        let (old, new) = (&base.inputs.capabilities, &self.inputs.capabilities);
+        let queries = &self.inputs.installation.api_queries;
+        let is_new =
+            |api: &String| queries.includes(api) && old.api_versions.binary_search(api).is_err();
+
+        self.has_chart_of(base)
+            && old.kube_version == new.kube_version
+            && new.api_versions.iter().any(is_new)
     }
 
     pub(super) fn differs_at(&self, base: &Probe<'_>, path: &[&str]) -> bool {

@@ -39,6 +39,7 @@ pub fn unread_values(
         provided: &[],
         capabilities,
         helm3: false,
+        action: None,
         settings: &Settings::default(),
         source_map,
         usage: &RefCell::default(),

@@ -20,6 +20,23 @@ const MAX_SEARCHED: usize = 20_000;
 impl Probe<'_> {
     /// Returns the settings that are lost since `base`.
     pub fn lost_since(&self, base: &Probe<'_>) -> Vec<Lost> {
+        let mut lost = self.lost_in_action(base);
+
+        // The new chart may read a setting only in an upgrade.
+        if !lost.is_empty()
+            && let Some(upgrade) = self.as_upgrade()
+        {
+            upgrade.experiment(|experiment| {
+                lost.retain(|it| {
+                    !experiment.can_render() || experiment.is_same_without([&it.path])
+                });
+                Some(())
+            });
+        }
+        lost
+    }
+
+    fn lost_in_action(&self, base: &Probe<'_>) -> Vec<Lost> {
         // The same change may switch a feature off, so both charts get the new values.
         let found = self.experiment(|new| {
             self.experiment_with_chart_of(base, |old| {
