@@ -11,3 +11,4 @@ mod scenarios;
 mod shards;
 mod suppressions;
 mod unreadable;
+mod upgrades;
