@@ -4,6 +4,7 @@
 
 mod approvals;
 mod commits;
+mod crds;
 mod fixture;
 mod merges;
 mod random_merges;

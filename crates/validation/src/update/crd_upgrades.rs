@@ -11,7 +11,7 @@ use super::crd_policy::CONDITION;
 use super::{Changes, failure, find, has_upgrade_hook};
 use crate::{Applied, Diagnostic, RuleId, objects};
 
-const RULE: RuleId = RuleId {
+pub(super) const RULE: RuleId = RuleId {
     id: "FL-D008",
     name: "crd-not-upgraded",
 };
@@ -114,7 +114,7 @@ fn stale_crd(
 }
 
 /// Returns an error that an object has under the old CRD only.
-fn rejection(
+pub(super) fn rejection(
     changes: &Changes<'_>,
     old: Option<&Applied<'_>>,
     user: &Applied<'_>,

@@ -1,10 +1,12 @@
 //! Finds the changes that a cluster which runs the base revision rejects or never receives.
 
+mod crd_order;
 mod crd_policy;
 mod crd_upgrades;
 mod crd_versions;
 mod force;
 mod immutable;
+mod prerequisites;
 
 use std::sync::Arc;
 
@@ -113,6 +115,7 @@ fn check(
         found.extend(crd_versions::check(&changes));
         deleted.extend(force::follow(&changes, &forced, &mut found));
         found.extend(crd_upgrades::check(&changes));
+        found.extend(crd_order::check(&changes));
         found.extend(denials);
         secrets::redact(head, &mut found);
 
