@@ -4,6 +4,7 @@
 
 mod components;
 mod encrypted;
+mod entrypoints;
 mod files;
 mod hidden_edits;
 mod local_copies;
@@ -109,7 +110,7 @@ pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
     };
     account.add_rendering_gaps(reviewed, &explained);
     account.add_analysis_gaps(reviewed);
-    account.add_removed_entrypoints(comparison);
+    account.add_removed_entrypoints(reviewed);
     account.add_repairs(comparison);
     account.add_fetch_notices(comparison);
 
@@ -172,10 +173,9 @@ impl Account {
         }
     }
 
-    fn add_removed_entrypoints(&mut self, comparison: &Comparison) {
-        for old in comparison.removed_entrypoints() {
-            let reason = "the change removes or renames this entrypoint";
-            let gap = Gap::new(Weight::NotProven, &old.entrypoint, reason);
+    fn add_removed_entrypoints(&mut self, reviewed: &Reviewed<'_>) {
+        for old in reviewed.comparison.removed_entrypoints() {
+            let gap = entrypoints::removed(old, reviewed.head.tree());
             self.cluster(&old.entrypoint).gaps.push(gap);
         }
     }

@@ -107,14 +107,26 @@ fn late_inputs<'e, 'a>(
 ) -> Vec<&'e Edited<'a>> {
     let mut late = order::edited_sources(edited, old);
 
-    let mut fields = BUILD_FIELDS.iter().chain(&["path"]);
-    if fields.any(|key| old.field(&["spec", key]) != new.field(&["spec", key])) {
-        late.extend(edited.get(&ObjectKey {
-            cluster: &old.home,
-            kind: "Kustomization",
-            namespace: &old.key.namespace,
-            name: &old.key.name,
-        }));
+    let manifest = edited.get(&ObjectKey {
+        cluster: &old.home,
+        kind: "Kustomization",
+        namespace: &old.key.namespace,
+        name: &old.key.name,
+    });
+
+    // The old `spec` of a root is unknown if the base does not apply its manifest.
+    if let Some(manifest) = manifest.filter(|manifest| manifest.old.is_some()) {
+        let mut fields = BUILD_FIELDS.iter().chain(&["path"]);
+        let builds_otherwise =
+            fields.any(|key| old.field(&["spec", key]) != new.field(&["spec", key]));
+
+        // A child that cannot decrypt its files recovers when its parent has updated it.
+        let lacks_decryption =
+            new.decrypts() && !old.decrypts() && std::ptr::eq(manifest.owner, old);
+
+        if builds_otherwise || lacks_decryption {
+            late.push(manifest);
+        }
     }
 
     // What a dependency applies is there in time.

@@ -1,5 +1,7 @@
 //! FL-D022: a component harms an object while it has only a part of a change.
 
+mod own_settings;
+
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +13,7 @@ use transition::internal::{Intermediate, may_hold_data, replaces_pods};
 use crate::checks::removal::data::{is_restorable, mounted_claims};
 use crate::checks::removal::first_step;
 use crate::framework::supersession::Topic;
+use crate::message::{Message, message};
 use crate::phrases::{self, omitted, summarise};
 use crate::{ChangeSet, Evidence, FindingBuilder, FindingSource, Rule, Severity, Sink};
 
@@ -40,6 +43,8 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     };
 
     for state in change.effects.states() {
+        let failed = own_settings::check(change, state, sink);
+
         let mut deleted: BTreeMap<ComponentId, Vec<ObjectId>> = BTreeMap::new();
         for (id, cause) in &state.deleted {
             if needs_report(*id, sink) {
@@ -54,7 +59,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             .into_iter()
             .chain(irreversible(change, state))
         {
-            if needs_report(harm.object, sink) {
+            if !failed.contains(&harm.object.component()) && needs_report(harm.object, sink) {
                 report_harm(change, state, &harm, sink);
             }
         }
@@ -66,7 +71,7 @@ fn report<'s, 'l>(
     change: &ChangeSet<'_>,
     state: &Intermediate,
     cause: ComponentId,
-    message: EcoString,
+    message: Message,
     sink: &'s mut Sink<'l>,
 ) -> FindingBuilder<'s, 'l> {
     let lag = &state.lags[&cause];
@@ -83,7 +88,7 @@ fn report_harm(change: &ChangeSet<'_>, state: &Intermediate, harm: &Harm, sink: 
     if let Some(cause) = state.cause(base, harm.object.component())
         && let Some(object) = base.object(harm.object)
     {
-        let message = eco_format!("{} {}", phrases::object(&object.identity), harm.problem);
+        let message = message!("{} {}", phrases::object(&object.identity), harm.problem);
         report(change, state, cause, message, sink)
             .key(&object.identity)
             .object(&object.identity)
@@ -111,7 +116,7 @@ fn report_deletions(
     } else {
         "may delete"
     };
-    let message = eco_format!(
+    let message = message!(
         "`{}` {verb} {} until the whole change has arrived",
         change.base.name(cause.index()),
         summarise(&names)
