@@ -289,6 +289,15 @@ pub(crate) const CREATOR_LABELS: WordList = WordList {
 
 // Releases and workloads that only their name identifies.
 
+/// The workloads that reconcile custom resources.
+pub(crate) const OPERATORS: WordList = WordList {
+    words: &["operator", "controller", "controller-manager"],
+    position: Position::End,
+    ignores_case: false,
+    example: "metrics-operator",
+    counterexample: "operator-dashboard",
+};
+
 /// The Deployments of Flux's controllers.
 pub(crate) const FLUX_CONTROLLERS: WordList = WordList {
     words: &[

@@ -28,6 +28,7 @@ fn each_list_matches_its_example_but_not_its_counterexample() {
         lists::BYTE_QUANTITIES,
         lists::NODE_LABELS,
         lists::CREATOR_LABELS,
+        lists::OPERATORS,
         lists::FLUX_CONTROLLERS,
         lists::FLUX_CHARTS,
         lists::CRD_RELEASES,

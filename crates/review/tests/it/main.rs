@@ -8,6 +8,7 @@ mod crds;
 mod fixture;
 mod merges;
 mod random_merges;
+mod removals;
 mod scenarios;
 mod shards;
 mod suppressions;

@@ -6,6 +6,7 @@ pub(crate) mod first_step;
 pub(crate) mod flux;
 pub(crate) mod needs;
 pub(crate) mod operator;
+pub(crate) mod successor;
 
 use ecow::{EcoString, eco_format};
 use model::Object;

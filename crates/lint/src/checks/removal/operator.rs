@@ -1,9 +1,12 @@
 //! Finds the operators that a change removes.
 
-use link::Linked;
-use model::{Component, ComponentId, ObjectId};
+use kubeapi::internal::image::ImageParts;
+use link::{Deployed, Linked};
+use model::{Component, ComponentId, Container, ObjectId};
+use rustc_hash::FxHashSet;
+use transition::internal::replaces_pods;
 
-use crate::ChangeSet;
+use crate::{ChangeSet, words};
 
 /// Returns the deleted workloads or unrendered releases that reconcile a kind, if no other remains.
 /// Returns `None` if the base does not show its operator.
@@ -52,6 +55,34 @@ pub(crate) fn removed(
                 suggests_group(release) && !(is_identified && release.is_rendered())
             });
     Some(if remains { Vec::new() } else { providers })
+}
+
+/// Returns the deleted workloads that are named like an operator, and whose program no workload of
+/// the head runs. They matter where Git does not show permissions.
+pub(crate) fn removed_candidates<'a>(change: &ChangeSet<'a>) -> Vec<Deployed<'a>> {
+    let mut found: Vec<_> = change
+        .deletions()
+        .filter(|old| is_named_like_one(*old))
+        .collect();
+    if found.is_empty() {
+        return found;
+    }
+
+    let remaining: FxHashSet<_> = change.head.workloads().flat_map(programs).collect();
+    found.retain(|old| programs(*old).any(|program| !remaining.contains(&program)));
+    found
+}
+
+/// Whether an object keeps pods running, and has the name of an operator.
+pub(crate) fn is_named_like_one(workload: Deployed<'_>) -> bool {
+    words::OPERATORS.matches(&workload.identity().name) && replaces_pods(workload.object)
+}
+
+/// Iterates over the cluster and the short name of each image of a workload.
+fn programs(workload: Deployed<'_>) -> impl Iterator<Item = (&str, &str)> {
+    Container::all(workload.object)
+        .filter_map(|container| container.node.str_at(&["image"]))
+        .map(move |image| (workload.cluster(), ImageParts::new(image).short_name()))
 }
 
 /// Returns the Flux object of a component of the base, among the objects of its parent.

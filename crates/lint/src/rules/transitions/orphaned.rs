@@ -8,6 +8,8 @@ use transition::internal::keeps_pruning;
 use transition::{Fate, Retention};
 
 use crate::checks::removal::needs;
+use crate::checks::removal::successor::{self, Rivals};
+use crate::message::message;
 use crate::phrases::{self, omitted, summarise};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink};
 
@@ -38,12 +40,14 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
 
     let orphans = groups.values().flatten().copied().collect();
     let unmet = needs::unmet(change, change.head, &orphans);
+    let rivals = successor::rivals(change, sink.source_map);
     for ((owner, retention), ids) in groups {
         let mut intact = Vec::new();
         for id in ids {
-            match unmet.get(&id) {
-                Some(needs) => report_unmet(change, id, retention, needs, sink),
-                None => intact.push(id),
+            match (unmet.get(&id), rivals.get(&id)) {
+                (Some(needs), _) => report_unmet(change, id, retention, needs, sink),
+                (None, Some(rivals)) => report_rivals(change, retention, rivals, sink),
+                (None, None) => intact.push(id),
             }
         }
         if !intact.is_empty() {
@@ -74,7 +78,7 @@ fn report_intact(
     });
 
     let names = change.names(ids);
-    let message = eco_format!(
+    let message = message!(
         "`{}` leaves {} in the cluster",
         change.base.name(owner.index()),
         summarise(&names)
@@ -104,7 +108,7 @@ fn report_unmet(
         .keys()
         .any(|id| !change.transition.doubts.contains_key(id));
     let names: Vec<_> = needs.values().cloned().collect();
-    let message = eco_format!(
+    let message = message!(
         "{} stays in the cluster, but {} {}",
         phrases::object(&object.identity),
         if is_certain { "loses" } else { "may lose" },
@@ -126,6 +130,48 @@ fn report_unmet(
         .done();
 }
 
+/// Reports a component that stays and keeps reconciling, although another one replaces it.
+fn report_rivals(
+    change: &ChangeSet<'_>,
+    retention: Retention,
+    rivals: &Rivals<'_>,
+    sink: &mut Sink<'_>,
+) {
+    let Some(new) = change.head.world.component(rivals.new) else {
+        return;
+    };
+    let old = &rivals.old.key;
+
+    let names = change.names(rivals.contested.iter().copied());
+    let contested = (!names.is_empty()).then(|| eco_format!("both apply {}", summarise(&names)));
+    let (consequence, help) = if rivals.is_second_copy(new) {
+        (
+            "the new release has another name, so two copies of the application run",
+            eco_format!("keep the name, or delete `{old}` with `kubectl` after the merge"),
+        )
+    } else {
+        (
+            "they take the objects from each other, and deleting the old one can delete those",
+            eco_format!("suspend `{old}` in an earlier change, and delete it after the merge"),
+        )
+    };
+
+    let message = message!(
+        "`{old}` stays in the cluster, and keeps running beside `{}`",
+        new.key
+    );
+    sink.report([rivals.new.index()], message)
+        .component(old)
+        .key(eco_format!("{old}"))
+        .severity(Severity::Warning)
+        .at(new.span())
+        .detail(eco_format!("it stays because {retention}"))
+        .details(contested)
+        .detail(consequence)
+        .help(help)
+        .done();
+}
+
 /// Reports the suspended components that are deleted. Their objects are not rendered.
 fn report_suspended(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     let deleted: BTreeSet<_> = change
@@ -138,7 +184,7 @@ fn report_suspended(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             && let Some(object) = &component.object
             && deleted.contains(&(component.home.as_str(), &object.identity))
         {
-            let message = eco_format!("`{}` leaves all its objects in the cluster", component.key);
+            let message = message!("`{}` leaves all its objects in the cluster", component.key);
             change
                 .report(sink, id, message)
                 .detail("it is deleted while it is suspended")

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
+use link::Deployed;
 use model::{Component, ComponentId, Identity, Object, ObjectId};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Node;
 
 use crate::checks::removal::operator;
+use crate::message::message;
 use crate::phrases::{self, omitted, summarise};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink};
 
@@ -65,8 +67,9 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         return;
     }
 
+    let candidates = operator::removed_candidates(change);
     for (kind, ids) in custom_resources(change) {
-        check_kind(change, kind, ids, &grants, sink);
+        check_kind(change, kind, ids, &grants, &candidates, sink);
     }
     for (id, component) in change.base.world.iter() {
         check_component(change, id, component, &deleted, sink);
@@ -96,8 +99,14 @@ fn finalizer_grants(role: &Object) -> impl Iterator<Item = &str> {
     resources.filter_map(|resource| resource.as_str()?.strip_suffix("/finalizers"))
 }
 
-/// Names the controller of a kind, if the change removes it.
-fn removed_operator(change: &ChangeSet<'_>, of: ClusterKind<'_>) -> Option<EcoString> {
+/// Names the controller of a kind, if the change removes it. `candidates` are the deleted workloads
+/// that look like operators.
+fn removed_operator(
+    change: &ChangeSet<'_>,
+    of: ClusterKind<'_>,
+    resources: &[ObjectId],
+    candidates: &[Deployed<'_>],
+) -> Option<EcoString> {
     let ClusterKind {
         cluster,
         group,
@@ -108,17 +117,56 @@ fn removed_operator(change: &ChangeSet<'_>, of: ClusterKind<'_>) -> Option<EcoSt
     }
 
     // If the controller is not identified, it is assumed to be removed with its CRD.
-    let export = &change
+    let export = change
         .base
         .exports
         .crds(cluster, group, kind)
-        .first()?
-        .export;
-    let crd = ComponentId::new(export.component).object(export.object?);
-    if !change.is_deleted(crd) {
-        return None;
+        .first()
+        .map(|crd| &crd.export);
+    let crd = export.and_then(|it| Some(ComponentId::new(it.component).object(it.object?)));
+    if crd.is_some_and(|crd| change.is_deleted(crd)) {
+        return change.names(crd).pop();
     }
-    change.names([crd]).pop()
+
+    // Many installations keep their CRDs. Then only a workload's name or owner relates it to them.
+    let is_beside_finalizer = |workload: &Deployed<'_>| {
+        resources
+            .iter()
+            .filter(|id| id.component() == workload.id.component())
+            .filter_map(|id| change.base.world.object(*id))
+            .any(has_finalizer_of_its_group)
+    };
+    let is_named_after_group = |workload: Deployed<'_>| {
+        workload.cluster() == cluster
+            && change
+                .catalog
+                .installs_group(&workload.identity().name, group)
+    };
+    let workload = candidates
+        .iter()
+        .find(|it| is_named_after_group(**it) || is_beside_finalizer(it))?;
+
+    let has_successor = change
+        .head
+        .workloads()
+        .any(|other| operator::is_named_like_one(other) && is_named_after_group(other));
+    (!has_successor).then(|| phrases::object(workload.identity()).text())
+}
+
+/// Whether a manifest has a finalizer that its own controller clears, unlike `foregroundDeletion`.
+fn has_finalizer_of_its_group(object: &Object) -> bool {
+    let group = object.identity.group.as_str();
+    let domain = match group.split_once('.') {
+        Some((_, parent)) if parent.contains('.') => parent,
+        _ => group,
+    };
+
+    let finalizers = object.node.path(&["metadata", "finalizers"]);
+    let mut names = finalizers
+        .into_iter()
+        .flat_map(Node::items)
+        .filter_map(Node::as_str);
+    !kubeapi::is_flux(group) && names.any(|name| name.contains(domain))
 }
 
 /// Whether the catalog, or a deleted role's `grants`, show that the controller of a kind adds
@@ -147,11 +195,12 @@ fn check_kind(
     kind: ClusterKind<'_>,
     mut ids: Vec<ObjectId>,
     grants: &FxHashSet<&str>,
+    candidates: &[Deployed<'_>],
     sink: &mut Sink<'_>,
 ) {
     const HELP: &str = "remove the custom resources first, and the operator in a later change";
 
-    let Some(operator) = removed_operator(change, kind) else {
+    let Some(operator) = removed_operator(change, kind, &ids, candidates) else {
         return;
     };
     if !adds_finalizers(change, kind, grants) {
@@ -169,7 +218,7 @@ fn check_kind(
 
     if let Some(first) = deleted.first() {
         let names = change.names(deleted.iter().copied());
-        let message = eco_format!(
+        let message = message!(
             "deleting {} together with {operator} can hang",
             summarise(&names)
         );
@@ -187,7 +236,7 @@ fn check_kind(
 
     if let Some(first) = remaining.first() {
         let names = change.names(remaining.iter().copied());
-        let message = eco_format!(
+        let message = message!(
             "deleting {operator} leaves {} without a controller",
             summarise(&names)
         );
@@ -275,7 +324,7 @@ fn check_component(
     }
 
     let name = &component.key;
-    let message = eco_format!("deleting `{name}` together with {needed} can leave objects behind");
+    let message = message!("deleting `{name}` together with {needed} can leave objects behind");
     change
         .report(sink, id, message)
         .detail(consequence)
