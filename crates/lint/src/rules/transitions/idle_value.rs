@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ecow::eco_format;
-use model::internal::{EditEffect, Idleness};
+use model::internal::{EditEffect, Idleness, ValueFault};
 
 use crate::checks::values::{self, Edited};
 use crate::framework::supersession::Topic;
@@ -35,7 +35,11 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         }
     }
 
-    for ((_, cause, _), group) in groups {
+    let unread = values::problems(change.head, |fault| *fault == ValueFault::Unread);
+    for ((release, cause, _), group) in groups {
+        let mut unread = unread.get(&release).into_iter().flatten();
+        let unread = unread.find(|(key, _)| is_at_or_below(&group[0].value.path, &key.name));
+
         let keys: Vec<_> = group.iter().map(|edited| &edited.value.path).collect();
         let message = message!(
             "{} sets {} without any effect on its objects",
@@ -49,7 +53,10 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             Some(Idleness::Global(key)) => {
                 eco_format!("`{key}` probably takes precedence; change that instead")
             }
-            None => "look up in the chart's values.yaml which other value it depends on".into(),
+            None => match unread {
+                Some((_, key)) => values::suggestion(key).unwrap_or(values::UNREAD_HELP.into()),
+                None => "look up in the chart's values.yaml which other value it depends on".into(),
+            },
         };
         sink.report_edit(group[0], message).help(help).done();
     }
@@ -59,8 +66,13 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
 fn is_superseded(edited: &Edited<'_>, sink: &Sink<'_>) -> bool {
     sink.superseding.topics().any(|topic| match topic {
         Topic::UnreadValue { release, key } => {
-            *release == edited.component && edited.value.path.starts_with(key.as_str())
+            *release == edited.component && is_at_or_below(&edited.value.path, key)
         }
         _ => false,
     })
+}
+
+fn is_at_or_below(path: &str, key: &str) -> bool {
+    path.strip_prefix(key)
+        .is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }

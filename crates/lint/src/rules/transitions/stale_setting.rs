@@ -1,7 +1,7 @@
 //! FL-D024: a setting changes, and nothing restarts the pods that read it only when they start.
 
 use std::cell::LazyCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use catalog::internal::{Stored, stored_values};
@@ -14,9 +14,10 @@ use transition::internal::{
     Reloaders, Sides, has_random_template, is_applied, is_recreated, replaces_pods, unapplied_mark,
 };
 use transition::{Fate, Pair};
-use yaml::Span;
+use yaml::{Node, Span};
 
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
 pub(crate) const RULE: Rule = Rule {
@@ -44,6 +45,8 @@ struct Edited<'a> {
     kind: EcoString,
     name: EcoString,
     keys: BTreeMap<&'a str, Span>,
+    /// Those of `keys` that the base lacks.
+    added: BTreeSet<&'a str>,
     /// A key that loses the address of a Service.
     redirected: Option<&'a str>,
 }
@@ -166,7 +169,7 @@ fn report(
     reload: &Reload,
     sink: &mut Sink<'_>,
 ) {
-    let message = eco_format!(
+    let message = message!(
         "{} does not get the change to `{}` of {} `{}`, because nothing restarts it",
         phrases::object(workload.identity()),
         stale.key,
@@ -209,6 +212,7 @@ fn edited<'a>(
         .map(|stored| (stored.key, stored))
         .collect();
     let (mut keys, mut redirected) = (BTreeMap::new(), None);
+    let mut added = BTreeSet::new();
     for new in stored_values(resource(head.object)) {
         if let Some(old) = before.remove(new.key) {
             // A random value is only a placeholder in a rendering.
@@ -219,6 +223,8 @@ fn edited<'a>(
             if loses_address(change, old, new) {
                 redirected = Some(new.key);
             }
+        } else {
+            added.insert(new.key);
         }
         keys.insert(new.key, new.value.span);
     }
@@ -241,6 +247,7 @@ fn edited<'a>(
         kind,
         name,
         keys,
+        added,
         redirected,
     })
 }
@@ -346,7 +353,13 @@ fn in_variable<'a>(container: &Container, config: &Edited<'a>) -> Option<&'a str
         .iter()
         .filter_map(|variable| variable.source.as_deref())
         .filter(|source| config.is(source))
-        .find_map(|source| config.changed(source.node.str_at(&["key"])?))
+        .find_map(|source| {
+            let key = config.changed(source.node.str_at(&["key"])?)?;
+
+            // Without a required key the container has not started, and the kubelet keeps trying.
+            let is_optional = source.node.get("optional").and_then(Node::as_bool) == Some(true);
+            (is_optional || !config.added.contains(key)).then_some(key)
+        })
 }
 
 fn inherited<'a>(container: &Container, config: &Edited<'a>) -> Option<&'a str> {

@@ -8,6 +8,7 @@ use rustc_hash::FxHashSet;
 use crate::checks::values::{Located, UNREAD_HELP, fix, problems, suggestion};
 use crate::compat::legacy;
 use crate::framework::supersession::Topic;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -47,10 +48,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             !is_superseded
         });
 
+        // A new value for an old key leaves this finding as it is, so FL-D028 reports that edit.
+        let is_added = |(_, problem): &Located<'_>| added.contains(&(at, &problem.path));
+
         keys.sort_by_key(|(input, _)| (&input.file, input.span.start));
         let (mut mistakes, leftovers): (Vec<_>, Vec<_>) = keys
             .into_iter()
-            .partition(|(_, it)| it.intended.is_some() || added.contains(&(at, &it.path)));
+            .partition(|key| key.1.intended.is_some() || is_added(key));
         mistakes.sort_by_key(|(_, problem)| problem.intended.is_none());
         let size = if mistakes.len() > MAX_LISTED {
             mistakes.len()
@@ -58,9 +62,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             1
         };
         for keys in mistakes.chunks(size) {
-            report(linked, at, keys, Severity::Warning, sink);
+            report(linked, at, keys, Severity::Warning, &is_added, sink);
         }
-        report(linked, at, &leftovers, Severity::Info, sink);
+        report(linked, at, &leftovers, Severity::Info, &is_added, sink);
     }
 }
 
@@ -73,6 +77,7 @@ fn report(
     at: usize,
     keys: &[Located<'_>],
     severity: Severity,
+    is_added: &dyn Fn(&Located<'_>) -> bool,
     sink: &mut Sink<'_>,
 ) {
     let Some((first, others)) = keys.split_first() else {
@@ -80,16 +85,17 @@ fn report(
     };
 
     let names: Vec<&EcoString> = keys.iter().map(|(input, _)| &input.name).collect();
-    let message = eco_format!(
+    let message = message!(
         "`{}` sets {}, which its chart does not read",
         linked.name(at),
         phrases::list(&names)
     );
+    let added = keys.iter().filter(|key| is_added(key));
     let mut report = sink
         .report([at], message)
         .key(linked.name(at))
         .key(legacy::names(&names))
-        .covers(names.iter().map(|name| topic(at, (*name).clone())))
+        .covers(added.map(|(input, _)| topic(at, input.name.clone())))
         .severity(severity)
         .at(first.0.span);
 
