@@ -9,9 +9,9 @@ pub use crate::checks::values::unread_help;
 pub use crate::compat::former::{FirstError, Former, former, with_former_root};
 pub use crate::compat::message::{message_of, rename_kustomizations};
 pub use crate::compat::placement::{is_at_removed_line, origin, other_locations, place};
-pub use crate::compat::record::proposals;
+pub use crate::compat::record::{affected, near_misses, proposals};
 pub use crate::compat::secrets::{hashable, hashable_source};
-pub use crate::finding::{Fixability, Proposal, Subject};
+pub use crate::finding::{Affected, Fixability, Proposal, Subject};
 pub use crate::framework::grouping::group_all;
 pub use crate::framework::package_advice::{adapt_groups_to_packages, adapt_to_packages};
 pub use crate::framework::properties::{

@@ -186,6 +186,7 @@ rules! {
         "FL-R031" suspicious_name,
         "FL-R032" controller_api_skew,
         "FL-R033" pod_cannot_start {
+            is_about_value: true,
             superseded_by: Some("FL-X004"),
             blocking: Blocking::IfAwaited,
             invalid_value: Some(InvalidValue::Symptom)
@@ -200,6 +201,7 @@ rules! {
             blocking: Blocking::Never
         },
         "FL-R037" implausible_quantity {
+            is_about_value: true,
             superseded_by: Some("FL-R033"),
             blocking: Blocking::IfAwaited
         },
@@ -213,7 +215,7 @@ rules! {
             invalid_value: Some(InvalidValue::Symptom)
         },
         "FL-R041" competing_autoscalers { blocking: Blocking::Never },
-        "FL-R042" refused_value,
+        "FL-R042" refused_value { is_about_value: true },
     }
     substitution: ORDINARY {
         "FL-S001" undefined_variable {
@@ -253,20 +255,32 @@ rules! {
         "FL-T100" bootstrap_budget { is_budget: true, in_packages: IN_PACKAGES },
     }
     validation: OF_OBJECT {
-        "FL-V001" schema_violation { invalid_value: Some(InvalidValue::Symptom) },
+        "FL-V001" schema_violation {
+            is_about_value: true,
+            invalid_value: Some(InvalidValue::Symptom)
+        },
         "FL-V002" pod_security,
-        "FL-V003" invalid_builtin { invalid_value: Some(InvalidValue::Symptom) },
-        "FL-V004" invalid_value { invalid_value: Some(InvalidValue::Symptom) },
+        "FL-V003" invalid_builtin {
+            is_about_value: true,
+            invalid_value: Some(InvalidValue::Symptom)
+        },
+        "FL-V004" invalid_value {
+            is_about_value: true,
+            invalid_value: Some(InvalidValue::Symptom)
+        },
         "FL-V005" policy_violation,
         "FL-V006" policy_invalid,
         "FL-V007" kyverno_violation,
-        "FL-V008" metadata_not_string { invalid_value: Some(InvalidValue::Symptom) },
-        "FL-V009" unknown_field,
+        "FL-V008" metadata_not_string {
+            is_about_value: true,
+            invalid_value: Some(InvalidValue::Symptom)
+        },
+        "FL-V009" unknown_field { is_about_value: true },
         "FL-V010" duplicate_key,
         "FL-V011" unread_value { superseded_by: Some("FL-D010") },
-        "FL-V012" invalid_expression,
+        "FL-V012" invalid_expression { is_about_value: true },
         "FL-V013" no_effect,
-        "FL-V014" mistyped_value,
+        "FL-V014" mistyped_value { is_about_value: true },
         "FL-V015" deprecated_field { grouping: Some(&GROUPING) },
         "FL-V016" version_dependent,
     }

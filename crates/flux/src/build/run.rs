@@ -449,10 +449,8 @@ impl Builder<'_> {
         } else if let Some(encrypted) = sops::encrypted(&node)
             && !sops::is_disabled(&node)
         {
-            // The controller rejects a Secret that is a SOPS document. It applies any other
-            // encrypted content unchanged.
-            let whole = matches!(encrypted, Encrypted::Object(_));
-            self.failed |= whole && identity.kind == "Secret" && identity.group.is_empty();
+            let is_secret = identity.kind == "Secret" && identity.group.is_empty();
+            self.failed |= is_secret && sops::is_refused(&node);
             let (Encrypted::Object(span) | Encrypted::Value(span) | Encrypted::Text(span)) =
                 encrypted;
             self.problems.push(Problem::EncryptedWithoutDecryption {

@@ -563,8 +563,12 @@ fn encrypted_objects_need_decryption() {
     let files = [("s.yaml", secret)];
     let without = case(&files, "  path: ./\n");
     let built = without.build();
-    assert_eq!(built.outcome, Outcome::Failed);
+    assert_eq!(built.outcome, Outcome::Rendered);
     assert_eq!(without.problems(&built), ["encrypted Secret/s s.yaml:7"]);
+
+    let encoded = secret.replace("stringData", "data");
+    let refused = case(&[("s.yaml", &encoded)], "  path: ./\n");
+    assert_eq!(refused.build().outcome, Outcome::Failed);
 
     let with = case(&files, "  path: ./\n  decryption: {provider: sops}\n");
     let built = with.build();

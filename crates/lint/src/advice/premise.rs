@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::internal::{self, Doubt, Gap, Guess, Slip};
 use link::{AssumptionBasis, Import, ImportState, Linked};
 
+use crate::query::near_misses::unused_manifest;
 use crate::{FindingBuilder, Severity, Status};
 
 /// Something that must be true for a finding to hold.
@@ -138,6 +139,10 @@ impl FindingBuilder<'_, '_> {
         self.diagnostic.is_external |= self.is_assumed;
         if decisions.iter().all(|missing| missing.is_existing) {
             self.diagnostic.known_status = Some(Status::Existing);
+        }
+
+        if let Some(import) = imports.first() {
+            self = self.near_misses(unused_manifest(linked, &import.place, worst));
         }
 
         // A rule's own fix goes with its help, which may name another remedy.

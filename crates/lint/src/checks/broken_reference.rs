@@ -1,5 +1,6 @@
 //! Reports the broken references of the runtime rules, with one finding per cause.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, HashSet};
 
 use ecow::{EcoString, eco_format};
@@ -15,6 +16,8 @@ use crate::compat::record::is_separate;
 use crate::finding::{Proposal, Subject};
 use crate::framework::package_advice::DECLARE_EXTERNAL;
 use crate::framework::supersession::Topic;
+use crate::message::{Message, message};
+use crate::query::near_misses::UsedParts;
 use crate::query::values_location::{MAX_LOCATIONS, locate};
 use crate::{ChangeSet, Finding, Member, Severity, Sink, nearest, phrases};
 
@@ -95,6 +98,7 @@ fn check_matching(
         }
     }
 
+    let used = LazyCell::new(|| UsedParts::new(linked));
     for mut sites in causes.into_values() {
         sites.sort_by_key(|site| !site.broken.is_certain);
         sites.dedup_by(|site, kept| {
@@ -112,12 +116,20 @@ fn check_matching(
                 .failure()
                 .and_then(|it| it.effect.as_deref())
                 .or(declared);
+            let unused = match &first.broken.defect {
+                Defect::MissingPart(parts) if first.broken.is_certain => {
+                    used.unused(&first.import.place, parts)
+                }
+                _ => Vec::new(),
+            };
+
             report(
                 linked,
                 sink,
                 first,
                 &sites,
                 declared.unwrap_or(effect(first)),
+                unused,
             );
         }
     }
@@ -129,6 +141,7 @@ fn report(
     first: &Site<'_>,
     sites: &[Site<'_>],
     effect: &str,
+    unused_parts: Vec<EcoString>,
 ) {
     let target = &first.import.place;
     let name: &str = first
@@ -144,6 +157,7 @@ fn report(
         .object(first.object)
         .at(first.span)
         .about(Subject::Value(name.into()))
+        .near_misses(unused_parts)
         .detail(effect);
 
     let cause = eco_format!("{}/{}", target_key(target), first.qualifier());
@@ -242,7 +256,7 @@ pub(crate) fn report_flux_imports<'a>(
             continue;
         };
 
-        let message = eco_format!("{}, which nothing creates", linked.describe_import(first));
+        let message = message!("{}, which nothing creates", linked.describe_import(first));
         let mut report = sink
             .report(imports.iter().map(|import| import.component), message)
             .key(target_key(target))
@@ -289,7 +303,7 @@ impl<'a> Site<'a> {
         }
     }
 
-    fn message(&self) -> EcoString {
+    fn message(&self) -> Message {
         let verb = match self.broken.usage {
             _ if self.declared.is_some() => "refers to",
             Usage::Env => "reads",
@@ -314,7 +328,7 @@ impl<'a> Site<'a> {
             Defect::NotGranted => eco_format!("has no ReferenceGrant for namespace `{name}`"),
         };
 
-        eco_format!(
+        message!(
             "{} {verb} {}, which {problem}",
             phrases::object(self.object),
             self.import.place.item

@@ -4,12 +4,14 @@
 //! what later stages still need of its diagnostic. That also keeps the data with the right
 //! occurrence when findings are grouped, or split again. Only `compat` reads or writes it.
 
+use std::collections::BTreeSet;
+
 use ecow::EcoString;
 
 use super::former::Former;
 use super::message::Original;
 use super::placement::{self, Placement};
-use crate::finding::{Diagnostic, Fixability, Proposal};
+use crate::finding::{Affected, Diagnostic, Extent, Fixability, Proposal};
 use crate::{Finding, Member};
 
 /// The parts of a diagnostic for which the released types have no field.
@@ -17,6 +19,8 @@ use crate::{Finding, Member};
 pub(crate) struct Record {
     /// The diagnostic's fixes. Only its first member has them, so that each is applied once.
     proposals: Vec<Proposal>,
+    /// Only the first member has it.
+    extent: Extent,
     guess: Option<EcoString>,
     is_separate: bool,
     /// Whether the diagnostic has a subject. Only its first member records that.
@@ -50,6 +54,7 @@ impl Diagnostic {
         }
         if let Some(first) = members.first_mut() {
             first.record.proposals = self.proposals;
+            first.record.extent = self.extent;
             first.record.has_subject = self.subject.is_some();
         }
 
@@ -85,6 +90,20 @@ impl Diagnostic {
 /// Returns the fixes of the finding that began with this member, before any grouping.
 pub fn proposals(member: &Member) -> &[Proposal] {
     &member.record.proposals
+}
+
+/// Returns the locations of a finding that is not grouped yet, if its members do not list them.
+pub fn affected(finding: &Finding) -> &[Affected] {
+    let first = finding.members.first();
+    first.map_or(&[], |member| &member.record.extent.affected)
+}
+
+/// Returns the unused names that may have been meant as what an ungrouped finding misses.
+pub fn near_misses(finding: &Finding) -> &BTreeSet<EcoString> {
+    static NONE: BTreeSet<EcoString> = BTreeSet::new();
+
+    let first = finding.members.first();
+    first.map_or(&NONE, |member| &member.record.extent.near_misses)
 }
 
 /// Removes some of the fixes of a member. Returns whether there were any to remove.

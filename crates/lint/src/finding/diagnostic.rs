@@ -6,7 +6,7 @@ use yaml::Span;
 
 use crate::compat::former::Former;
 use crate::compat::message::names_in;
-use crate::finding::{Proposal, Subject};
+use crate::finding::{Extent, Proposal, Subject};
 use crate::message::Message;
 use crate::{Detail, Evidence, External, FindingKey, FindingSource, Fix, Severity, Status};
 
@@ -51,6 +51,7 @@ pub(crate) struct Diagnostic {
     pub cause: Option<EcoString>,
     /// What baselines record of it. A recorded diagnostic has at least one.
     pub occurrences: Vec<Occurrence>,
+    pub extent: Extent,
 
     /// Its relation to the base revision, which a comparison may still determine.
     pub status: Option<Status>,

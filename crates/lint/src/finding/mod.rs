@@ -1,6 +1,7 @@
 //! Findings and their parts.
 
 mod diagnostic;
+mod extent;
 pub(crate) mod key;
 mod proposal;
 pub(crate) mod results;
@@ -14,6 +15,8 @@ use crate::FindingKey;
 use crate::compat::record::Record;
 
 pub(crate) use diagnostic::{Diagnostic, Occurrence};
+pub use extent::Affected;
+pub(crate) use extent::Extent;
 pub use proposal::{Fixability, Proposal};
 pub use subject::Subject;
 

@@ -1,6 +1,7 @@
 //! What a rule is, what it can declare, and the API through which it reports.
 
 pub(crate) mod builder;
+mod extent;
 pub(crate) mod grouping;
 pub(crate) mod package_advice;
 pub(crate) mod properties;

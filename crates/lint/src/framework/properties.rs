@@ -16,6 +16,8 @@ pub struct Properties {
     pub is_opt_in: bool,
     /// Whether it validates single objects, and so also applies to plain manifests.
     pub validates_objects: bool,
+    /// Whether even its warnings point at a wrong value, so that another wrong value is new.
+    pub is_about_value: bool,
     /// Whether it compares the findings of other rules with a cluster, and so runs last.
     pub compares_cluster: bool,
     /// Whether its findings depend on all entrypoints, so that a shard can miss some.
@@ -91,6 +93,7 @@ impl Properties {
         needs_base: false,
         is_opt_in: false,
         validates_objects: false,
+        is_about_value: false,
         compares_cluster: false,
         needs_all_entrypoints: false,
         is_outside_clusters: false,

@@ -137,6 +137,7 @@ impl<'a> Sink<'a> {
             key: FindingKey::default(),
             cause: None,
             occurrences: Vec::new(),
+            extent: Default::default(),
             status: self.rule.needs_base().then_some(Status::Transition),
             known_status: None,
             rebuild_only: false,

@@ -15,6 +15,7 @@ pub(crate) mod ingress;
 pub(crate) mod installed;
 pub(crate) mod kustomizations;
 pub(crate) mod mentions;
+pub(crate) mod near_misses;
 pub(crate) mod platforms;
 pub(crate) mod rejected;
 pub(crate) mod storage;

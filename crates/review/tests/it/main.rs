@@ -9,6 +9,7 @@ mod fixture;
 mod merges;
 mod random_merges;
 mod removals;
+mod roots;
 mod scenarios;
 mod shards;
 mod suppressions;

@@ -13,7 +13,9 @@ mod object;
 pub(crate) use files::decrypt_inputs;
 pub(crate) use integrity::Damage;
 pub(crate) use markers::Markers;
-pub(crate) use object::{Encrypted, decrypt, encrypted, inspect, is_disabled, mark_generated};
+pub(crate) use object::{
+    Encrypted, decrypt, encrypted, inspect, is_disabled, is_refused, mark_generated,
+};
 
 #[cfg(test)]
 mod tests;

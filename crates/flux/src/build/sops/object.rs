@@ -45,6 +45,15 @@ pub(crate) fn encrypted(object: &Node) -> Option<Encrypted> {
     }
 }
 
+/// Whether a controller without `decryption` refuses an encrypted Secret.
+///
+/// It looks for the `sops` block only after it has converted the Secret to its Go type, which drops
+/// the block. That conversion fails for a ciphertext in `data`, which is not base64.
+pub(crate) fn is_refused(secret: &Node) -> bool {
+    let mut values = secret.get("data").into_iter().flat_map(Node::entries);
+    secret.get("sops").is_some() && values.any(|entry| decoded(&entry.value).is_none())
+}
+
 /// Finds what keeps a controller with the right key from decrypting an object.
 pub(crate) fn inspect(object: &Node, sources: &SourceMap) -> Inspection {
     let kind = object.str_at(&["kind"]);

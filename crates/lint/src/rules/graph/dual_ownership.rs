@@ -397,6 +397,12 @@ fn report(
         .key(identity)
         .severity(severity)
         .object(identity);
+
+    // Equal copies, such as the CRDs of two charts, gain members with any upgrade.
+    if severity == Severity::Error {
+        report = report.affects(conflicts.iter().filter_map(Conflict::identity));
+    }
+
     for (at, owner) in first.owners.iter().enumerate() {
         let span = owner.object.node.span;
         if at == 0 {

@@ -2,10 +2,11 @@
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use model::{Identity, Problem};
+use model::{Component, Identity, Problem, State};
 use yaml::Span;
 
 use crate::advice::premise::Premise;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -50,7 +51,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
 /// Reports an encrypted value that decryption passes over.
 fn report_ciphertext(at: usize, identity: &Identity, span: Span, sink: &mut Sink<'_>) {
-    let message = eco_format!(
+    let message = message!(
         "{} has an encrypted value that no `sops` block selects",
         phrases::object(identity)
     );
@@ -62,6 +63,24 @@ fn report_ciphertext(at: usize, identity: &Identity, span: Span, sink: &mut Sink
         .detail("Flux does not decrypt it, so the API server receives the ciphertext")
         .help("restore the document's `sops` block from Git history, or encrypt the file again")
         .done();
+}
+
+/// Describes what the controller does with the encrypted objects of a component.
+fn effect(component: &Component, first: &Identity) -> &'static str {
+    let has_encrypted_data = component.objects().iter().any(|object| {
+        object.identity.kind == "Secret"
+            && object.node.get("sops").is_some()
+            && object.node.get("data").is_some()
+    });
+
+    if has_encrypted_data && matches!(component.state, State::Failed(_)) {
+        "the whole Kustomization fails to apply (\"is SOPS encrypted, configuring decryption is \
+         required\")"
+    } else if first.kind == "Secret" {
+        "Flux applies the ciphertext without an error, so pods read it in place of the value"
+    } else {
+        "the API server receives the ciphertext and an unknown field `sops`"
+    }
 }
 
 fn report(
@@ -78,18 +97,10 @@ fn report(
         more => eco_format!(" and {}", phrases::count(more, "other object")),
     };
 
-    let effect = match identity.kind.as_str() {
-        "Secret" => {
-            "the whole Kustomization fails to apply (\"is SOPS encrypted, configuring decryption is \
-         required\")"
-        }
-        _ => "the API server receives the ciphertext and an unknown field `sops`",
-    };
-
     let mut report = sink
         .report(
             [at],
-            eco_format!(
+            message!(
                 "{}{more} {} encrypted with SOPS, but `{name}` has no `spec.decryption`",
                 phrases::object(identity),
                 if rest.is_empty() { "is" } else { "are" },
@@ -101,17 +112,17 @@ fn report(
         .key("spec.decryption")
         .object(identity)
         .at(span)
-        .detail(effect);
+        .affects([first].iter().chain(rest).map(|(object, _)| *object))
+        .details(linked.component(at).map(|it| effect(it, identity).into()));
     for (object, span) in rest.iter().take(MAX_LISTED) {
         report = report.detail_at(eco_format!("also {}", phrases::object(object)), *span);
     }
 
     let decrypting = linked.component(at).and_then(|component| {
-        component.parents.iter().find(|parent| {
-            linked
-                .component(**parent)
-                .is_some_and(model::Component::decrypts)
-        })
+        component
+            .parents
+            .iter()
+            .find(|parent| linked.component(**parent).is_some_and(Component::decrypts))
     });
 
     if let Some(parent) = decrypting {
@@ -122,7 +133,7 @@ fn report(
             ),
             linked
                 .component(*parent)
-                .map_or(Span::NONE, model::Component::span),
+                .map_or(Span::NONE, Component::span),
             *parent,
         );
     }

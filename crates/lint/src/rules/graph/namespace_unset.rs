@@ -7,6 +7,7 @@ use model::Object;
 
 use crate::advice::premise::Premise;
 use crate::framework::package_advice::PackageAdvice;
+use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -44,7 +45,7 @@ fn report(linked: &Linked<'_>, at: usize, first: &Object, rest: &[&Object], sink
     let mut report = sink
         .report(
             [at],
-            eco_format!(
+            message!(
                 "{}{more} of `{name}` {} no namespace",
                 phrases::object(&first.identity),
                 if rest.is_empty() { "has" } else { "have" },
@@ -53,6 +54,7 @@ fn report(linked: &Linked<'_>, at: usize, first: &Object, rest: &[&Object], sink
         .key(&first.identity)
         .key(&name)
         .object(&first.identity)
+        .affects([first].iter().chain(rest).map(|object| &object.identity))
         .at(first.node.span)
         .detail(
             "unlike kubectl, kustomize-controller has no default namespace, so the apply fails \

@@ -80,6 +80,10 @@ fn report(
         .key(linked.name(component))
         .key(phrases::api_version(group, version))
         .object(&first.identity)
+        .affects_values(
+            version,
+            objects.iter().map(|it| (&it.identity, yaml::Span::NONE)),
+        )
         .at(written);
 
     let served: Vec<&EcoString> = crd.crd.served().collect();

@@ -12,6 +12,7 @@ use yaml::{Node, Span};
 use crate::advice::misspelt_variable::{self, Spellings};
 use crate::advice::premise::Premise;
 use crate::compat::legacy;
+use crate::message::message;
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, nearest, phrases, words};
 
 pub(crate) const RULE: Rule = Rule {
@@ -83,7 +84,7 @@ fn report(
         0 => EcoString::new(),
         more => eco_format!(" and {}", phrases::count(more, "other location")),
     };
-    let message = eco_format!(
+    let message = message!(
         "variable `${{{variable}}}` is not defined for `{name}`, but is used in {}{more}",
         phrases::object(first.object)
     );
@@ -118,6 +119,7 @@ fn report(
         .key(&name)
         .severity(severity)
         .object(first.object)
+        .affects_values(variable, uses.iter().map(|one| (one.object, one.span)))
         .at(first.span)
         .detail(effect);
 
@@ -140,6 +142,11 @@ fn report(
     let external = near
         .is_none_or(|near| !validation::internal::is_slip(variable, near))
         .then(|| external_source(linked, at, variable));
+
+    let near_miss = near.filter(|near| {
+        (validation::internal::is_slip(variable, near) || variable.eq_ignore_ascii_case(near))
+            && scope.is_some_and(|scope| !scope.resolved.contains(*near))
+    });
     let correction = near
         .zip(scope)
         .map(|(near, scope)| spellings.correction(variable, near, scope));
@@ -163,6 +170,7 @@ fn report(
     report = report
         .premise(Premise::Entrypoint)
         .cause(variable)
+        .near_misses(near_miss.map(EcoString::from))
         .help(help)
         .correct(correction, spans)
         .external(external.flatten());
@@ -229,7 +237,7 @@ fn check_default_in_crd(linked: &Linked<'_>, at: usize, problem: &Problem, sink:
         return;
     };
 
-    let message = eco_format!(
+    let message = message!(
         "`{expression}` in {} is replaced by its default `{text}`, because `{}` does not define \
          the variable",
         phrases::object(object),

@@ -1,0 +1,145 @@
+//! A root builds a commit with the `spec` that it has in the cluster.
+
+use review::Verdict;
+
+use crate::fixture::*;
+
+const DECRYPTION: &str = "«|decryption: {provider: sops, secretRef: {name: key}}»";
+const FIRST_VARIABLE: &str = "«|postBuild: {substitute: {TAG: v2}}»";
+const SECOND_VARIABLE: &str = "postBuild: {substitute: {ZONE: a, «|TAG: v2»}}";
+
+fn settings(flux: &str) -> String {
+    let key = "externals: {secrets: [{namespace: flux-system, name: key}]}";
+    config(&format!("fluxVersion: '{flux}', {key}"))
+}
+
+/// Returns a repository whose root has further `fields`, and applies `objects` itself.
+fn root(fields: &str, objects: &str) -> String {
+    let path = "path: ./clusters/main";
+    let files = repository(&config_map("a", "")).replace(path, &format!("{path}, {fields}"));
+    format!("{files}=== clusters/main/own.yaml\n{objects}")
+}
+
+fn in_root(fields: &str, objects: &str) -> Outcome {
+    plain_review(&(settings("2.9") + &root(fields, objects)))
+}
+
+fn in_child(fields: &str, objects: &str) -> Outcome {
+    let cluster = settings("2.9") + &cluster("main", &format!("path: ./apps, {fields}"));
+    plain_review(&format!("{cluster}=== apps/all.yaml\n{objects}"))
+}
+
+fn new_secret(field: &str) -> String {
+    let value = "ENC[AES256_GCM,data:c2hvcA==,iv:AAAA,tag:AAAAAAAAAAAAAAAAAAAAAA==,type:str]";
+    format!(
+        "«|apiVersion: v1\nkind: Secret\nmetadata: {{name: login, namespace: default}}\n\
+         {field}:\n  user: {value}\nsops:\n  mac: {value}\n  encrypted_regex: ^{field}$\n  \
+         age: [{{recipient: age1shop, enc: key}}]\n»"
+    )
+}
+
+fn new_tag() -> String {
+    deployment("web", &["image: web:«v1|${TAG}»"])
+}
+
+#[test]
+fn a_root_does_not_follow_its_directory() {
+    let moved = root("", &claim("data")).replace("clusters/main", "clusters/«main|prod»");
+    plain_review(&moved)
+        .assert(Verdict::NotProven, true)
+        .says("path not found");
+}
+
+#[test]
+fn a_redirected_root_first_prunes_what_has_left_its_directory() {
+    let moved = root("", &claim("data")).replace("clusters/main", "clusters/«main|prod»");
+    let new = cluster("prod", "");
+    let manifest = new
+        .split("=== ")
+        .nth(1)
+        .unwrap()
+        .replacen("prod", "main", 1);
+
+    let files = format!("{moved}«|=== {manifest}»");
+    plain_review(&files)
+        .assert(Verdict::Unsafe, true)
+        .says("PersistentVolumeClaim default/data (1Gi) is deleted");
+
+    // In the layout of `flux bootstrap`, the old directory is no longer an entrypoint.
+    plain_review(&files.replace("root.yaml", "flux-system/gotk-sync.yaml"))
+        .assert(Verdict::NotProven, true)
+        .says("prunes everything else");
+}
+
+#[test]
+fn the_first_variable_of_a_root_is_applied_literally() {
+    in_root(FIRST_VARIABLE, &new_tag())
+        .assert(Verdict::Check, false)
+        .says("first applies Deployment default/web with unresolved variables");
+
+    in_root(FIRST_VARIABLE, &web("Always")).assert(Verdict::Safe, false);
+}
+
+#[test]
+fn the_first_variable_blocks_a_root_if_it_is_in_a_name() {
+    let added = format!("«|{}»", config_map("'release-${TAG}'", ""));
+    in_root(FIRST_VARIABLE, &added)
+        .assert(Verdict::Unsafe, true)
+        .says("never arrives");
+}
+
+#[test]
+fn another_variable_blocks_a_root_but_not_a_child() {
+    in_root(SECOND_VARIABLE, &new_tag())
+        .assert(Verdict::Unsafe, true)
+        .says("variable not set");
+
+    in_child(SECOND_VARIABLE, &new_tag()).assert(Verdict::Safe, false);
+}
+
+#[test]
+fn without_strict_substitution_another_variable_is_empty_at_first() {
+    let host = config_map("site", "host: 'www.«v1|${TAG}»'");
+    plain_review(&(settings("2.6") + &root(SECOND_VARIABLE, &host)))
+        .assert(Verdict::Check, false)
+        .says("with unresolved variables");
+}
+
+#[test]
+fn a_root_reads_the_old_version_of_variables_that_it_applies() {
+    let fields = "postBuild: {substituteFrom: [{kind: ConfigMap, name: vars, optional: true}]}";
+    let variables = |data| config_map("vars", data).replace("default", "flux-system");
+
+    in_root(fields, &(variables("ZONE: a, «|TAG: v2»") + &new_tag()))
+        .assert(Verdict::Unsafe, true)
+        .says("merge the new variables first");
+
+    let user = deployment("web", &["image: web:${TAG}"]);
+    in_root(fields, &(variables("TAG: «v1|v2»") + &user)).assert(Verdict::Safe, false);
+}
+
+#[test]
+fn a_root_needs_decryption_before_its_first_encrypted_secret() {
+    in_root(DECRYPTION, &new_secret("data"))
+        .assert(Verdict::Unsafe, true)
+        .says("cannot decrypt Secret default/login");
+    in_root(DECRYPTION, &new_secret("stringData"))
+        .assert(Verdict::Check, false)
+        .says("first applies Secret default/login without decryption");
+
+    in_root(DECRYPTION, "").assert(Verdict::Safe, false);
+    in_child(DECRYPTION, &new_secret("data")).assert(Verdict::Safe, false);
+}
+
+#[test]
+fn without_decryption_only_encrypted_data_fails_to_apply() {
+    in_root("", &new_secret("data"))
+        .assert(Verdict::Unsafe, true)
+        .says("fails to apply");
+
+    let outcome = in_root("", &new_secret("stringData"));
+    outcome
+        .assert(Verdict::Unsafe, true)
+        .says("applies the ciphertext");
+    assert!(!outcome.markdown.contains("fails to apply"));
+}
