@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use lint::Notice;
 use transition::internal::Sides;
 
+use super::status::{self, Earlier};
 use crate::analysis::{Base, Control};
 use crate::{Analysis, AnalysisOptions, Comparison, DependencyGraph, pool, review};
 
@@ -89,14 +90,14 @@ impl Comparison {
 
     /// Marks each finding of the head as new or existing.
     fn classify(&self, base: &Analysis, head: &mut Analysis) {
-        let (old_sources, new_sources) = (self.base.source_map(), self.head.source_map());
+        for (index, pairing) in self.pairings.iter().enumerate() {
+            let earlier = pairing.base_index.map(|old| Earlier {
+                graph: &base.graphs()[old],
+                findings: &base.results[old].findings,
+            });
 
-        for (result, pairing) in head.results.iter_mut().zip(&self.pairings) {
-            let old = match pairing.base_index {
-                Some(index) => base.results[index].findings.as_slice(),
-                None => &[],
-            };
-            baseline::classify(&mut result.findings, new_sources, old, old_sources);
+            let graph = head.graphs()[index].clone();
+            status::classify(&mut head.results[index].findings, &graph, earlier);
         }
     }
 

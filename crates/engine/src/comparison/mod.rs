@@ -6,6 +6,7 @@ pub(crate) mod inactive;
 mod order;
 mod releases;
 mod states;
+mod status;
 mod suppressed;
 pub(crate) mod touched;
 mod uncompared;

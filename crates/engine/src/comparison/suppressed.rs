@@ -3,6 +3,7 @@
 use lint::internal::Suppressed;
 use lint::{EntrypointResult, Finding};
 
+use super::status::{self, Earlier};
 use crate::analysis::map_suppressed;
 use crate::{Analysis, AnalysisOptions, Comparison, review};
 
@@ -20,17 +21,21 @@ impl Comparison {
                 continue;
             }
 
-            let old = match self.pairings[index].base_index {
+            let base_index = self.pairings[index].base_index;
+            let old = match base_index {
                 Some(old) => together(&base.results[old], &base.suppressed[old]),
                 None => Vec::new(),
             };
+            let earlier = base_index.map(|index| Earlier {
+                graph: &base.graphs()[index],
+                findings: &old,
+            });
 
             // Each finding of the base accounts for one of the head. The reported ones take
             // theirs first, so that a suppressed copy of an old finding is new.
             let reported = &head.results[index];
             let mut new = together(reported, suppressed);
-            let (head_sources, base_sources) = (self.head.source_map(), self.base.source_map());
-            baseline::classify(&mut new, head_sources, &old, base_sources);
+            status::classify(&mut new, &head.graphs()[index], earlier);
 
             replace_findings(suppressed, new.split_off(reported.findings.len()));
             suppressed.retain(|it| !it.finding.is_existing());

@@ -5,6 +5,7 @@
 mod approvals;
 mod commits;
 mod crds;
+mod faults;
 mod fixture;
 mod merges;
 mod random_merges;
