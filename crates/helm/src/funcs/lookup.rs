@@ -37,6 +37,9 @@ pub struct Lookups {
     pub queries: BTreeSet<Query>,
 }
 
+// A render only reads the cluster, and the released `Rendering` is unwind safe.
+impl std::panic::UnwindSafe for Lookups {}
+
 /// The bytes that each call counts towards the limit of a render, which bounds their number.
 const CALL_COST: usize = 16 << 10;
 
