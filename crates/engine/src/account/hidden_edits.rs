@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ecow::EcoString;
-use model::{Component, VariableScope};
+use model::{Component, ComponentId, Object, VariableScope};
 use transition::Compared;
 use transition::internal::Sides;
 use vfs::Tree;
@@ -48,6 +48,8 @@ impl<'a> EditedFiles<'a> {
                 gaps.push(Gap::new(Weight::Notice, &component.key, reason));
             }
 
+            gaps.extend(only_installed(snapshot, compared, id, component));
+
             let Some(files) = snapshot.files(&head.entrypoint, id) else {
                 continue;
             };
@@ -73,6 +75,33 @@ impl<'a> EditedFiles<'a> {
             path,
         })
     }
+}
+
+/// Names an object that a release which was checked as an upgrade would have in a new cluster.
+fn only_installed(
+    snapshot: &Snapshot,
+    compared: Compared<'_>,
+    id: ComponentId,
+    release: &Component,
+) -> Option<Gap> {
+    let installation = snapshot.probe(compared.head, id)?.replaced_installation()?;
+    let old = compared
+        .base
+        .component(compared.transition.component(id)?.base?)?;
+
+    // With the revision in its name, an object is among the checked ones under another name.
+    let is_checked = |object: &Object| {
+        let path = |it: &Object| it.template.as_ref().map(|template| template.path.clone());
+        let mut checked = release.objects().iter().chain(old.objects());
+        checked.any(|it| it.identity.kind == object.identity.kind && path(it) == path(object))
+    };
+    let object = installation.objects.iter().find(|it| !is_checked(it))?;
+
+    let reason = format!(
+        "only a new installation has `{}`; `fluxlint check` validates it",
+        object.identity
+    );
+    Some(Gap::new(Weight::Notice, &release.key, reason))
 }
 
 impl Edit {

@@ -59,10 +59,26 @@ fn of_entrypoint<'a>(
         versions.any(|version| version.probe.needs_cluster())
     });
 
+    if releases.is_empty() {
+        return Vec::new();
+    }
+
+    // The redactors do not know the values that only a chart puts into a Secret.
+    let components = entrypoints
+        .base
+        .components
+        .iter()
+        .chain(&entrypoints.head.components);
+    let of_charts = Vec::from_iter(components.flat_map(validation::internal::chart_secrets));
+
     let catalog = snapshots.head.catalog();
     let holds_data = |it: &Object| it.identity.kind != "Secret" && may_hold_data(catalog, it);
     let Sides { base, head } = snapshots.map(|snapshot| snapshot.redactor().clone());
-    let is_secret = move |text: &str| base.contains_secret(text) || head.contains_secret(text);
+    let is_secret = move |text: &str| {
+        base.contains_secret(text)
+            || head.contains_secret(text)
+            || of_charts.iter().any(|it| text.contains(it.as_str()))
+    };
     let cluster = RunningCluster::new(
         entrypoints.base,
         entrypoints.head,

@@ -131,6 +131,19 @@ impl<'a> RunningCluster<'a> {
             head.action.preserved = old.probe.values_to_preserve();
         }
 
+        // The upgrade may succeed, but the cluster could no longer be rebuilt.
+        let breaks_installation = new.probe.inputs.installation.outcome == Outcome::Failed
+            && old.probe.inputs.installation.has_objects();
+        if breaks_installation
+            && head.action.preserved.is_none()
+            && !new.probe.validates_differently()
+        {
+            return LivePair {
+                base: looked_up,
+                head: Some(head.finish(None)),
+            };
+        }
+
         let before = (!is_borrowed).then(|| base.render());
         let after = head.render();
         if !after.has_objects() {
@@ -141,7 +154,8 @@ impl<'a> RunningCluster<'a> {
         }
 
         let mut after = self.advance_if_needed(&mut head, after);
-        head.add_remnants(&mut after, installed, self.holds_data);
+        let owned = before.as_ref().map_or(&[][..], |it| &it.objects);
+        head.add_remnants(&mut after, installed, owned, self.holds_data);
 
         // A base that cannot be upgraded is still as it was installed.
         let Some(mut before) = before.filter(Release::has_objects) else {
@@ -150,7 +164,7 @@ impl<'a> RunningCluster<'a> {
                 head: Some(head.finish(Some(after))),
             };
         };
-        base.add_remnants(&mut before, installed, self.holds_data);
+        base.add_remnants(&mut before, installed, &[], self.holds_data);
         base.add_data(&mut before, installed, self.holds_data);
 
         // Replacing only one side would show the differences that `is_like_installation` ignores.
@@ -295,40 +309,54 @@ impl<'a> Upgrade<'a> {
         Release::clone(installation)
     }
 
-    /// Adds the objects that only an installation renders, and that the cluster still has.
+    /// Adds the objects that only an installation renders, and that the cluster still has. The
+    /// release certainly has those that are `owned`, because its earlier upgrades render them.
     fn add_remnants(
         &self,
         result: &mut Release,
         installed: &[Arc<Object>],
+        owned: &[Arc<Object>],
         holds_data: HoldsData<'_>,
     ) {
-        let installed = by_identity(installed);
+        let (installed, owned) = (by_identity(installed), by_identity(owned));
         let installation = &self.probe.inputs.installation;
 
         add_missing(result, &installation.objects, |object| {
-            let Some(old) = installed.get(&object.identity) else {
-                return false;
-            };
             if let Some(events) = object.hook() {
                 return !events.contains("-upgrade");
             }
+            let Some(old) = installed.get(&object.identity) else {
+                return false;
+            };
 
             // A chart that creates an object only if it is missing may never have owned it.
             let mut lookups = installation.reads.lookups.iter();
             let is_conditional = lookups.any(|query| cluster::selects(query, &object.identity));
             old.annotation("helm.sh/resource-policy") == Some("keep")
-                || is_conditional && !self.owns_data(object, holds_data)
+                || is_conditional
+                    && !owned.contains_key(&object.identity)
+                    && !self.owns_data(object, holds_data)
         });
     }
 
-    /// Adds the installed objects with data. If upgrades omit one, the next upgrade deletes it.
+    /// Adds the installed Secrets and objects with data. If upgrades omit one, the next deletes it.
     fn add_data(&self, result: &mut Release, installed: &[Arc<Object>], holds_data: HoldsData<'_>) {
         // With the revision in its name, the same object is there under another name.
         let count = |objects: &[Arc<Object>]| objects.iter().filter(|it| holds_data(it)).count();
         if result.reads.revision && count(&result.objects) == count(installed) {
             return;
         }
-        add_missing(result, installed, |it| self.owns_data(it, holds_data));
+
+        // A Secret that nothing names any more may be meant only for the installation.
+        let remaining = result.objects.clone();
+        let is_secret = |it: &Object| {
+            it.identity.kind == "Secret"
+                && it.hook().is_none()
+                && is_named(&it.identity.name, &remaining)
+        };
+        add_missing(result, installed, |it| {
+            is_secret(it) || self.owns_data(it, holds_data)
+        });
     }
 
     fn owns_data(&self, object: &Object, holds_data: HoldsData<'_>) -> bool {
@@ -369,6 +397,15 @@ fn adds_nothing(installed: &Node, upgraded: &Node) -> bool {
                 .all(|(a, b)| a.key == b.key && adds_nothing(&a.value, &b.value));
     }
     false
+}
+
+/// Whether the `spec` of any object has a name as a value.
+fn is_named(name: &str, objects: &[Arc<Object>]) -> bool {
+    let mut is_found = false;
+    for spec in objects.iter().filter_map(|it| it.node.get("spec")) {
+        spec.each_scalar(&mut |_, value| is_found |= value.as_str() == Some(name));
+    }
+    is_found
 }
 
 fn by_identity(objects: &[Arc<Object>]) -> FxHashMap<&Identity, &Arc<Object>> {
