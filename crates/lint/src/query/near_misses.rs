@@ -6,22 +6,32 @@ use link::{ClusterResourceRef, Linked, ResourceRef};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// The keys, ports and listeners that references ask for, by their object.
-pub(crate) struct UsedParts<'a>(FxHashMap<&'a ClusterResourceRef, FxHashSet<&'a str>>);
+pub(crate) struct UsedParts<'a> {
+    named: FxHashMap<&'a ClusterResourceRef, FxHashSet<&'a str>>,
+    /// The objects that something uses with all their parts, as `envFrom` does.
+    whole: FxHashSet<&'a ClusterResourceRef>,
+}
 
 impl<'a> UsedParts<'a> {
     pub fn new(linked: &'a Linked<'_>) -> Self {
-        let mut used: FxHashMap<_, FxHashSet<_>> = FxHashMap::default();
+        let mut named: FxHashMap<_, FxHashSet<_>> = FxHashMap::default();
+        let mut whole = FxHashSet::default();
         for import in &linked.imports {
-            if let Some(part) = &import.part {
-                used.entry(&import.place).or_default().insert(&*part.name);
-            }
+            match &import.part {
+                Some(part) => named.entry(&import.place).or_default().insert(&*part.name),
+                None => whole.insert(&import.place),
+            };
         }
-        UsedParts(used)
+        UsedParts { named, whole }
     }
 
     /// Returns those parts of an object that no reference names.
     pub fn unused(&self, target: &ClusterResourceRef, parts: &[EcoString]) -> Vec<EcoString> {
-        let used = self.0.get(target);
+        if self.whole.contains(target) {
+            return Vec::new();
+        }
+
+        let used = self.named.get(target);
         let is_unused = |part: &&EcoString| used.is_none_or(|used| !used.contains(part.as_str()));
         parts.iter().filter(is_unused).cloned().collect()
     }

@@ -177,3 +177,8 @@ fn a_new_value_for_an_unread_key_is_reported() {
     assert_new(&review("theme: dark, workers: «2|3»"), &["FL-D028"]);
     assert_new(&review("theme: «dark|light», workers: 2"), &[]);
 }
+
+#[test]
+fn a_rename_replaces_pods_that_cannot_start_again() {
+    with_settings("a: x", &reader("«web|site»", "1", &["b"])).assert(Verdict::Unsafe, true);
+}

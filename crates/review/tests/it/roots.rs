@@ -33,7 +33,7 @@ fn new_secret(field: &str) -> String {
     let value = "ENC[AES256_GCM,data:c2hvcA==,iv:AAAA,tag:AAAAAAAAAAAAAAAAAAAAAA==,type:str]";
     format!(
         "«|apiVersion: v1\nkind: Secret\nmetadata: {{name: login, namespace: default}}\n\
-         {field}:\n  user: {value}\nsops:\n  mac: {value}\n  encrypted_regex: ^{field}$\n  \
+         {field}:\n  user: {value}\nsops:\n  lastmodified: '2026-01-01T00:00:00Z'\n  mac: {value}\n  encrypted_regex: ^{field}$\n  \
          age: [{{recipient: age1shop, enc: key}}]\n»"
     )
 }

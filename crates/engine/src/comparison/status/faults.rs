@@ -225,17 +225,13 @@ impl<'a> Known<'a> {
         }
     }
 
-    /// Whether a workload keeps its name and gets new pods.
+    /// Whether a workload gets new pods, by a rollout or under a new name.
     fn restarts(&self, owner: &ComponentKey, workload: &Identity) -> Option<bool> {
         let Sides { base, head } = self.objects.versions(owner, workload)?;
         let [old, new] = [base, head].map(|it| it.node.path(&["spec", "template"]));
 
-        Some(
-            base.identity == head.identity
-                && replaces_pods(head)
-                && rolls_out(&head.node)
-                && !old?.same_value(new?),
-        )
+        let is_renamed = name(&base.identity) != name(&head.identity);
+        Some(replaces_pods(head) && (is_renamed || rolls_out(&head.node) && !old?.same_value(new?)))
     }
 }
 
