@@ -4,6 +4,8 @@
 //! relative to the tree's root, separated by `/`, without `.` or `..`; the
 //! root itself is the empty path. Nothing outside the root can be read.
 
+#[cfg(feature = "git")]
+mod ancestry;
 mod archive;
 mod case;
 mod changes;
@@ -63,6 +65,8 @@ pub use worktree::WorkTree;
 /// Items for the other crates of fluxlint. They are not part of the supported API.
 #[doc(hidden)]
 pub mod internal {
+    #[cfg(feature = "git")]
+    pub use crate::ancestry::Ancestry;
     pub use crate::case::stored_path;
     pub use crate::changes::changed_paths;
     pub use crate::path::below;
