@@ -25,6 +25,7 @@ pub use crate::redact::{complete_fixes, is_untyped_document, mask_of, matcher, w
 pub use crate::rules::ids::*;
 pub use crate::run::chart_values::{LocateValue, ValueQuery};
 pub use crate::run::comment::{commented_rules, has_permanent_comment};
+pub use crate::run::faults::{FailedStep, Fault, faults, forbidden_updates};
 pub use crate::run::runner::{CheckOptions, Checked, check_ungrouped};
 pub use crate::run::selection::default_level;
 pub use crate::run::suppression::{Suppressed, Suppressor};

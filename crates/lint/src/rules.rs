@@ -311,7 +311,7 @@ pub fn explain(rule: &str) -> Option<&'static str> {
 
 /// The IDs of the rules that other modules select, or for which they create findings.
 pub mod ids {
-    use super::{graph, network, runtime, sources, transitions, validation};
+    use super::{graph, network, runtime, sources, substitution, transitions, validation};
 
     /// The rule for a build that fails.
     pub const BUILD_FAILED: &str = graph::build_failed::RULE.id;
@@ -337,7 +337,13 @@ pub mod ids {
     pub const UNREACHED_MANIFEST: &str = graph::unreached_manifest::RULE.id;
     /// The rule for Helm values without effect.
     pub const UNREAD_VALUE: &str = validation::unread_value::RULE.id;
+    pub(crate) const INVALID_VARIABLE_NAME: &str = substitution::invalid_variable_name::RULE.id;
+    pub(crate) const NAMESPACE_UNSET: &str = graph::namespace_unset::RULE.id;
+    pub(crate) const NOT_DECRYPTED: &str = graph::encrypted_without_decryption::RULE.id;
     pub(crate) const PACKAGE_WARNING: &str = graph::package_warning::RULE.id;
+    pub(crate) const POD_CANNOT_START: &str = runtime::pod_cannot_start::RULE.id;
+    pub(crate) const UNDEFINED_VARIABLE: &str = substitution::undefined_variable::RULE.id;
+    pub(crate) const UNSUPPORTED_EXPRESSION: &str = substitution::unsupported_expression::RULE.id;
     pub(crate) const UNTRACKED_ADDRESS: &str = runtime::untracked_address::RULE.id;
 }
 

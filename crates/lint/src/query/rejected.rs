@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use link::Linked;
-use model::{Component, ComponentKey, Identity, Object};
+use model::{Component, ComponentKey, Identity, Object, ObjectId};
 use rustc_hash::FxHashSet;
 use transition::Compared;
 use transition::internal::may_recreate;
@@ -13,7 +13,13 @@ use crate::rules::ids::IMMUTABLE_CHANGE;
 
 /// The rejected objects of each component.
 #[derive(Clone, Default)]
-pub struct Rejected(BTreeMap<ComponentKey, BTreeSet<Identity>>);
+pub struct Rejected {
+    objects: BTreeMap<ComponentKey, BTreeSet<Identity>>,
+    /// The components that apply nothing for another reason.
+    stopped: BTreeSet<ComponentKey>,
+    /// The objects of the head that are valid, but cannot replace their old version.
+    pub updates: Vec<ObjectId>,
+}
 
 impl Rejected {
     /// Collects the new and edited objects that are invalid, or whose `updates` are.
@@ -34,49 +40,61 @@ impl Rejected {
         let edited = transition.edited().map(|it| it.head);
         let edited: FxHashSet<_> = edited.chain(transition.added.iter().copied()).collect();
         let mut rejected = Rejected::default();
-        let is_rejection = |it: &&Diagnostic| {
-            // A forbidden update blocks no bootstrap, and `force` overcomes it.
-            let is_forced = || {
-                transition
-                    .paired
-                    .iter()
-                    .any(|pair| Some(pair.head) == it.object && may_recreate(compared, pair))
-            };
-            matches!(
-                it.blocked_event(head.config),
-                Some(Blocks::Start | Blocks::Apply)
-            ) || it.rule.id == IMMUTABLE_CHANGE && it.level == config::Level::Error && !is_forced()
-        };
 
-        for diagnostic in diagnostics.filter(is_rejection) {
-            if let Some(object) = diagnostic
-                .object
-                .filter(|it| edited.contains(it))
-                .and_then(|it| head.deployed(it))
-            {
-                rejected
-                    .0
-                    .entry(object.component.key.clone())
-                    .or_default()
-                    .insert(object.identity().clone());
+        for diagnostic in diagnostics {
+            let object = diagnostic.object.filter(|it| edited.contains(it));
+            let Some(object) = object.and_then(|it| head.deployed(it)) else {
+                continue;
+            };
+
+            let blocked = diagnostic.blocked_event(head.config);
+            if matches!(blocked, Some(Blocks::Start | Blocks::Apply)) {
+                rejected.add_object(object.component, object.identity());
+            } else if is_forbidden_update(compared, diagnostic) {
+                rejected.add_object(object.component, object.identity());
+                rejected.updates.push(object.id);
             }
         }
 
         rejected
     }
 
+    /// Records a rejected object.
+    pub fn add_object(&mut self, owner: &Component, object: &Identity) {
+        let objects = self.objects.entry(owner.key.clone()).or_default();
+        objects.insert(object.clone());
+    }
+
+    /// Records that no object of a component changes.
+    pub fn add_stopped(&mut self, component: &Component) {
+        self.stopped.insert(component.key.clone());
+    }
+
     /// Whether a component has a rejected object.
     pub fn has_component(&self, component: &Component) -> bool {
-        self.0.contains_key(&component.key)
+        self.objects.contains_key(&component.key)
     }
 
     /// Whether an object keeps its old version. A Kustomization tries all objects in a dry run
     /// first, while Helm applies the others, and then runs no further hook.
     pub fn contains(&self, owner: &Component, object: &Object) -> bool {
-        self.0.get(&owner.key).is_some_and(|objects| {
+        if self.stopped.contains(&owner.key) {
+            return true;
+        }
+
+        self.objects.get(&owner.key).is_some_and(|objects| {
             owner.release().is_none()
                 || objects.contains(&object.identity)
                 || object.hook().is_some_and(|it| !it.contains("pre-"))
         })
     }
+}
+
+/// Whether a diagnostic is about an update that fails. It blocks no bootstrap, and `force`
+/// overcomes it.
+pub(crate) fn is_forbidden_update(compared: Compared<'_>, diagnostic: &Diagnostic) -> bool {
+    let mut pairs = compared.transition.paired.iter();
+    diagnostic.rule.id == IMMUTABLE_CHANGE
+        && diagnostic.level == config::Level::Error
+        && !pairs.any(|pair| Some(pair.head) == diagnostic.object && may_recreate(compared, pair))
 }

@@ -6,6 +6,7 @@ pub(crate) mod causes;
 pub(crate) mod chart_values;
 pub(crate) mod comment;
 pub(crate) mod failures;
+pub(crate) mod faults;
 pub(crate) mod package_problem;
 pub(crate) mod runner;
 pub(crate) mod selection;
