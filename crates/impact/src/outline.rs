@@ -31,6 +31,10 @@ pub struct Row {
     pub is_uncompared: bool,
     /// Whether the changes take effect only when a suspended component is resumed.
     pub is_postponed: bool,
+    /// The fault that keeps the changes from the cluster, as a clause.
+    pub blocked_by: Option<String>,
+    /// The components that must reconcile for its changes to arrive, by their index in the transition.
+    pub owners: Vec<usize>,
     /// The number of objects that leave Git, but stay in the cluster.
     pub orphaned: usize,
     /// The number of workloads whose pods are replaced.
@@ -81,6 +85,7 @@ pub fn rows(changes: &Changes<'_>) -> Vec<Row> {
     let secrets = Secrets::of_both(changes.compared);
     let mut rows: Vec<Row> = Vec::new();
     let mut positions = FxHashMap::default();
+    let mut parents: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     for ((subject, is_own, owner), edits) in parts {
         let [old, new] = changes.component(subject);
         let (Some(component), Some(diff)) =
@@ -100,6 +105,12 @@ pub fn rows(changes: &Changes<'_>) -> Vec<Row> {
             rows.len() - 1
         });
         let row = &mut rows[at];
+
+        if !is_own {
+            parents.entry(at).or_default().push(owner);
+        } else if !edits.is_empty() || uncompared.contains(&owner) {
+            row.owners.push(owner);
+        }
 
         if is_own {
             row.is_uncompared |= uncompared.contains(&owner);
@@ -122,6 +133,13 @@ pub fn rows(changes: &Changes<'_>) -> Vec<Row> {
             |edit: &&&Edit<'_>| matches!((&edit.new, edit.fate), (None, Some(Fate::Orphaned(_))));
         row.orphaned += edits.iter().filter(is_orphaned).count();
         row.relabelled += diff.relabelled.len();
+    }
+
+    // A new `spec` that changes no object has arrived once its parent has applied it.
+    for (at, owners) in parents {
+        if rows[at].owners.is_empty() {
+            rows[at].owners = owners;
+        }
     }
 
     rows.retain(|row| {
@@ -151,6 +169,8 @@ impl Row {
             orphaned: 0,
             is_uncompared: false,
             is_postponed: false,
+            blocked_by: None,
+            owners: Vec::new(),
             restarts: 0,
             possible_restarts: 0,
             awaits_upgrade: false,

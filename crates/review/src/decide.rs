@@ -122,6 +122,10 @@ fn applicable_records(mut records: Vec<Record>, gate: &Gate, limits: Limits) -> 
     records.retain_mut(|record| match &mut record.entry {
         // People may add a mirror or a schema together with the change that needs it.
         Entry::Gap(_) if record.scenario == Scenario::BaseSettings && !limits.is_automerge => false,
+        Entry::Gap(gap) if gap.weight == Weight::Unattended && !limits.is_automerge => {
+            record.entry = Entry::Notice(format!("`{}`: {}", gap.subject, gap.reason));
+            true
+        }
         // One shard cannot tell which files the others read.
         Entry::Gap(gap) if gap.unless_read => {
             gap.files.retain(|file| !compared.contains(file));
@@ -174,9 +178,14 @@ fn effect(entry: &Entry, is_accepted: bool, limits: Limits) -> Effect {
                     verdict: Verdict::NotProven,
                     fails: may_fail,
                 },
-                Weight::NotVerified => Effect {
+                Weight::NotVerified | Weight::Unattended => Effect {
                     verdict: Verdict::Check,
                     fails: may_fail && limits.fail_on <= Severity::Warning,
+                },
+                // This part was checked, so `--allow-unproven` says nothing about it.
+                Weight::Blocked => Effect {
+                    verdict: Verdict::Check,
+                    fails: !is_accepted && limits.fail_on <= Severity::Warning,
                 },
                 Weight::Notice => NO_EFFECT,
             }

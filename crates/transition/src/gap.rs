@@ -26,6 +26,10 @@ pub enum Weight {
     NotProven,
     /// The verdict is `check`.
     NotVerified,
+    /// The verdict is `check`, because a fault keeps the change from the cluster.
+    Blocked,
+    /// A person is only told, but a change that merges by itself is not verified.
+    Unattended,
     /// The gap is only named.
     Notice,
 }

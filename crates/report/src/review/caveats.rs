@@ -18,7 +18,7 @@ const AUTOMERGE_HELP: &str = "edit the settings in an earlier change, which a pe
 
 /// The caveats of one kind.
 pub(super) struct Caveats {
-    /// `not proven`, `not verified` or `silenced`.
+    /// `not proven`, `blocked`, `not verified` or `silenced`.
     pub label: &'static str,
     /// The severity in formats that require one.
     pub severity: Severity,
@@ -58,8 +58,9 @@ impl Review {
             not_proven.help.push(UNPROVEN_HELP.into());
         }
         let not_verified = self.gaps("not verified", Severity::Warning, &self.not_verified);
+        let blocked = self.gaps("blocked", Severity::Warning, &self.blocked);
 
-        let mut all = vec![not_proven, not_verified, self.silenced_caveats()];
+        let mut all = vec![not_proven, blocked, not_verified, self.silenced_caveats()];
         all.retain(|caveats| !caveats.lines.is_empty());
         all
     }

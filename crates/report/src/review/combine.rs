@@ -93,7 +93,8 @@ impl Review {
                 tally.named_files.extend(gap.files.iter().cloned());
                 let list = match gap.weight {
                     Weight::NotProven => &mut self.not_proven,
-                    Weight::NotVerified => &mut self.not_verified,
+                    Weight::NotVerified | Weight::Unattended => &mut self.not_verified,
+                    Weight::Blocked => &mut self.blocked,
                     Weight::Notice => &mut tally.uncompared,
                 };
                 list.push(Unproven {
@@ -156,6 +157,7 @@ impl Review {
         self.connections = connections::combine(take(&mut self.connections));
         self.not_proven = combine_gaps(take(&mut self.not_proven));
         self.not_verified = combine_gaps(take(&mut self.not_verified));
+        self.blocked = combine_gaps(take(&mut self.blocked));
         self.silenced = merge(
             take(&mut self.silenced),
             |it| {
@@ -236,7 +238,14 @@ fn describe(silencer: &Silencer) -> Option<String> {
 fn combine_changes(changes: Vec<Change>) -> Vec<Change> {
     let mut changes = merge(
         changes,
-        |change| (change.action, change.name.clone(), change.summary.clone()),
+        |change| {
+            (
+                change.action,
+                change.name.clone(),
+                change.summary.clone(),
+                change.blocked_by.is_some(),
+            )
+        },
         |first, other| {
             unite(&mut first.entrypoints, other.entrypoints);
             first.objects.extend(other.objects);

@@ -46,6 +46,10 @@ pub struct Review {
     pub(super) not_proven: Vec<Unproven>,
     /// The parts of the change that could not be followed to the end, and need a look.
     pub(super) not_verified: Vec<Unproven>,
+    /// The components in which the change cannot arrive because of an earlier fault. Absent if there
+    /// are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) blocked: Vec<Unproven>,
     /// The changed objects that have no schema.
     pub(super) not_validated: Vec<String>,
     /// The number of `notices` that name something as not compared.
@@ -84,7 +88,7 @@ pub enum Verdict {
     /// The change was checked, and causes no error or warning.
     #[default]
     Safe,
-    /// It causes a warning, or a part of it could not be verified.
+    /// It causes a warning, or a part of it cannot arrive or could not be verified.
     Check,
     /// A component that it touches could not be rendered or evaluated.
     NotProven,
@@ -274,6 +278,9 @@ pub struct Change {
     pub(super) summary: String,
     /// The number of workloads whose pods are replaced in each cluster.
     pub(super) restarts: usize,
+    /// The old or new fault that keeps these changes from the cluster. Absent if there is none.
+    #[serde(default, rename = "blockedBy", skip_serializing_if = "Option::is_none")]
+    pub(super) blocked_by: Option<String>,
     /// The clusters in which it has this effect.
     pub(super) entrypoints: Vec<String>,
     /// The objects that differ.

@@ -80,6 +80,7 @@ fn change(row: &Row, entrypoint: &str) -> Change {
         },
         summary: parts.join(", "),
         restarts: if row.is_postponed { 0 } else { row.restarts },
+        blocked_by: row.blocked_by.clone(),
         entrypoints: vec![entrypoint.into()],
         objects: row.objects.iter().map(object).collect(),
     }

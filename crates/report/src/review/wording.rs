@@ -74,6 +74,9 @@ fn worst_effect(review: &Review) -> Option<String> {
             text
         }
         Verdict::Check if !warnings.is_empty() => findings(review, &warnings, "new warning"),
+        Verdict::Check if !review.blocked.is_empty() => {
+            format!("an earlier fault blocks {}", subjects(&review.blocked))
+        }
         Verdict::Check if !review.not_verified.is_empty() => {
             format!("cannot verify {}", subjects(&review.not_verified))
         }

@@ -69,6 +69,7 @@ impl Cause {
         let name = match (self, objects.first()) {
             (Cause::Problem { rule, .. }, _) => return rule.clone(),
             (Cause::Gap(Weight::NotProven, _), _) => return "not-proven".into(),
+            (Cause::Gap(Weight::Blocked, _), _) => return "blocked".into(),
             (Cause::Gap(..), _) => return "not-verified".into(),
             (Cause::LostGroup(_), Some(only)) if objects.len() == 1 => (*only).to_owned(),
             (Cause::LostGroup(group), _) => format!("CustomResourceDefinition/*.{group}"),
