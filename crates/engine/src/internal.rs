@@ -8,6 +8,7 @@ use config::{Spanned, Version};
 pub use crate::account::{Account, ClusterAccount, Reviewed, account};
 pub use crate::analysis::accepted::{has_obstacle, unblocked};
 pub use crate::analysis::focus::Focus;
+pub use crate::applied::{Analysed, Arrival, Views, compare_applied};
 pub use crate::fix::{
     Analyses, Budget, ChangedFile, Decision, FileEdit, FirstStep, FixOptions, Fixed, QuickFix,
     align_fixes, first_step, fix, fixes, other_cluster_files, select_findings, unfiltered,
@@ -26,7 +27,7 @@ pub use crate::render::snapshot::format_location;
 pub use crate::review::history::{
     base_has_moved, base_of_push, git_paths, git_prefix, is_contained_in, is_own_base, untracked,
 };
-pub use crate::review::{analyse_resumed, commits, default_base, rows};
+pub use crate::review::{commits, default_base};
 pub use crate::updates::{VersionRange, describe_images, upgrade_notes};
 pub use crate::why::{
     Affected, Effects, Origin, Origins, Role, Step, Unseen, effects, input, origins, read,

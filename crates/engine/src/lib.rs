@@ -28,6 +28,7 @@
 
 mod account;
 mod analysis;
+mod applied;
 mod comparison;
 mod error;
 mod fix;

@@ -88,7 +88,7 @@ pub mod internal {
     pub use crate::repository::files::{
         Address, ComponentFiles, FileLog, Listings, LocalCopy, Publication, publications,
     };
-    pub use crate::walk::{StandIns, WalkOptions, render_with, with_new_addresses};
+    pub use crate::walk::{EarlierBuild, StandIns, WalkOptions, render_with, with_new_addresses};
     pub use model::internal::{FetchCause, FetchError};
 
     /// The patterns that source-controller excludes from a Git source that has none of its own.

@@ -180,12 +180,17 @@ pub fn compare_with(
     quiet: bool,
 ) -> Result<Comparison, Error> {
     let comparison = with_progress(options, quiet, |options| project.compare(base, options))?;
-    output::protect(comparison.head());
-    output::protect(comparison.base());
+    protect(&comparison);
     if !quiet {
         print_downloads_of(&comparison);
     }
     Ok(comparison)
+}
+
+/// Keeps the secrets of both revisions out of all further output.
+pub fn protect(comparison: &Comparison) {
+    output::protect(comparison.head());
+    output::protect(comparison.base());
 }
 
 /// Prints the download summary of both revisions to standard error.

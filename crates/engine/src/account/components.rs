@@ -127,9 +127,7 @@ fn edited_components(compared: Compared<'_>) -> BTreeSet<ComponentId> {
 /// which are unknown.
 fn unknown_deletions<'a>(comparison: &Comparison, compared: Compared<'a>) -> Reasons<'a> {
     let Compared {
-        base,
-        head,
-        transition,
+        base, transition, ..
     } = compared;
     let mut reasons = Reasons::new();
 
@@ -141,11 +139,8 @@ fn unknown_deletions<'a>(comparison: &Comparison, compared: Compared<'a>) -> Rea
             continue;
         };
 
-        // Flux does not prune for a suspended component, and a repair has an entry of its own.
-        let mut repairs = comparison.repairs.iter();
-        let is_repaired = repairs
-            .any(|repair| repair.entrypoint == head.entrypoint && repair.component == old.key);
-        if old.suspended || is_repaired {
+        // Flux does not prune for a suspended component.
+        if old.suspended {
             continue;
         }
 

@@ -28,7 +28,7 @@ use self::components::Explained;
 use self::encrypted::Ciphertexts;
 use self::hidden_edits::EditedFiles;
 use self::local_copies::LocalCopies;
-use crate::review::MAX_COMMITS;
+use crate::applied::Arrival;
 use crate::{Analysis, Comparison, Error, Packages, Project};
 
 pub(crate) const BUILD_FAILS: &str = "its build fails; `fluxlint check` shows why";
@@ -64,10 +64,12 @@ pub struct Reviewed<'a> {
     pub head: &'a Project,
     /// Their comparison.
     pub comparison: &'a Comparison,
-    /// The comparison from [`crate::internal::analyse_resumed`], or else `comparison`.
+    /// The comparison with suspended components resumed, if that was analysed, or else `comparison`.
     pub analysed: &'a Comparison,
     /// The analysis of `analysed`.
     pub analysis: &'a Analysis,
+    /// What of the change reaches the cluster.
+    pub arrival: &'a Arrival,
     /// Whether every component counts as touched, as in an upgrade.
     pub touches_all: bool,
 }
@@ -83,10 +85,7 @@ impl<'a> Reviewed<'a> {
     /// Returns the comparison that has the most builds. A suspension only postpones a change, so
     /// the files of a suspended component count too.
     fn complete(&self) -> &'a Comparison {
-        self.comparison
-            .resumed
-            .as_deref()
-            .unwrap_or(self.comparison)
+        self.comparison.with_suspended()
     }
 }
 
@@ -97,10 +96,7 @@ impl<'a> Reviewed<'a> {
 /// Fails if the files of the revisions cannot be compared, or a partial clone lacks one.
 pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
     let (comparison, complete) = (reviewed.comparison, reviewed.complete());
-    let changed = vfs::internal::changed_paths(reviewed.base.tree(), reviewed.head.tree())
-        .map_err(|cause| {
-            Error::new("cannot list the files that the change touches").because(cause)
-        })?;
+    let changed = changed_files(reviewed.projects())?;
     let explained = Explained::new(reviewed.analysis);
 
     let mut account = Account {
@@ -111,16 +107,23 @@ pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
     account.add_rendering_gaps(reviewed, &explained);
     account.add_analysis_gaps(reviewed);
     account.add_removed_entrypoints(reviewed);
-    account.add_repairs(comparison);
+    account.add_conflict(reviewed.head);
     account.add_fetch_notices(comparison);
 
-    // This comes last, because it attaches files to the gaps that exist already.
+    // This attaches files to the gaps that exist already.
     files::record(reviewed.projects(), complete, &explained, &mut account);
+    account.add_arrival(reviewed.arrival);
     unreadable::record(reviewed, &mut account)?;
 
     // A resumed component can have secrets that the ordinary snapshots lack.
     account.redact(|text| complete.redact(&comparison.redact(text)));
     Ok(account)
+}
+
+/// Returns the sorted paths of the files that differ.
+pub(crate) fn changed_files(projects: Sides<&Project>) -> Result<Vec<EcoString>, Error> {
+    vfs::internal::changed_paths(projects.base.tree(), projects.head.tree())
+        .map_err(|cause| Error::new("cannot list the files that the change touches").because(cause))
 }
 
 impl Account {
@@ -180,6 +183,20 @@ impl Account {
         }
     }
 
+    /// Keeps a change with a conflict from merging by itself, because a merge driver may resolve it.
+    fn add_conflict(&mut self, head: &Project) {
+        if let Some(merge) = crate::project::merge::merge_of(head)
+            && let Err(paths) = &merge.result
+            && let Some(path) = paths.first()
+        {
+            let reason =
+                "it conflicts with the target, so the result of the merge was not reviewed";
+            let gap = Gap::new(Weight::Unattended, path, reason);
+            self.others
+                .push(gap.with_help("merge the target into this branch, or rebase it"));
+        }
+    }
+
     /// Adds the notices about hosts. They concern the whole run, so only one entrypoint gets them.
     fn add_fetch_notices(&mut self, comparison: &Comparison) {
         let head = comparison.head();
@@ -191,25 +208,20 @@ impl Account {
         self.cluster(&first.entrypoint).notices.extend(notices);
     }
 
-    fn add_repairs(&mut self, comparison: &Comparison) {
-        for repair in &comparison.repairs {
-            let cluster = self.cluster(&repair.entrypoint);
-            let key = &repair.component;
-
-            if let Some(commit) = &repair.commit {
-                cluster.notices.push(format!(
-                    "`{key}` does not build in the base, so it is compared with `{commit:.7}`"
-                ));
-                continue;
+    fn add_arrival(&mut self, arrival: &Arrival) {
+        for (entrypoint, component) in &arrival.remarks.partly_repaired {
+            for gap in &mut self.cluster(entrypoint).gaps {
+                if gap.subject == *component && gap.reason == BUILD_FAILS {
+                    gap.weight = Weight::Blocked;
+                }
             }
+        }
 
-            let reason = format!(
-                "the cluster may have objects that this change deletes, because neither the \
-                 base nor one of up to {MAX_COMMITS} earlier commits in the clone builds it"
-            );
-            let help = "compare the objects in the cluster with `fluxlint render`";
-            let gap = Gap::new(Weight::NotVerified, key, reason).with_help(help);
-            cluster.gaps.push(gap);
+        for (entrypoint, gap) in &arrival.remarks.gaps {
+            self.cluster(entrypoint).gaps.push(gap.clone());
+        }
+        for (entrypoint, notice) in &arrival.remarks.notices {
+            self.cluster(entrypoint).notices.push(notice.clone());
         }
     }
 

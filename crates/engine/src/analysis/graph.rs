@@ -86,43 +86,61 @@ impl Snapshot {
         durations: &Durations,
         bases: &[Option<Base<'_>>],
     ) -> Vec<DependencyGraph> {
-        let link = |(index, validation): (usize, V)| {
-            let base = bases
-                .get(index)
-                .copied()
-                .flatten()
-                .map(|(graph, transition): Base<'_>| {
-                    link::internal::Base::new(graph.linked(), transition)
-                });
-
-            let inputs = Inputs {
-                snapshot: self.clone(),
-                durations: durations.clone(),
-            };
-            DependencyGraph(Arc::new(OwnedGraph::new(inputs, |inputs| {
-                let entrypoint = &inputs.snapshot.entrypoints()[index];
-                let options = Options {
-                    durations: Some(&inputs.durations),
-                };
-                let history = match &base {
-                    Some(base) => History::Applied(base),
-                    None if index < bases.len() => History::NewCluster,
-                    None => History::Unknown,
-                };
-
-                let config = inputs.snapshot.configs().of(&entrypoint.entrypoint);
-                let inputs = link::internal::Inputs {
-                    entrypoint,
-                    config,
-                    extensions: &config.extensions,
-                    options,
-                    catalog: inputs.snapshot.catalog(),
-                    summaries: &inputs.snapshot.cache().summaries,
-                    history,
-                };
-                link::internal::link(&inputs, Box::new(validation))
-            })))
-        };
+        let link = |(index, validation)| self.link_one(index, validation, durations, bases);
         pool::install(|| validations.into_par_iter().enumerate().map(link).collect())
+    }
+
+    /// Validates and links only the entrypoint in a directory.
+    pub(crate) fn graph_of(&self, path: &str, control: &Control) -> Option<DependencyGraph> {
+        let entrypoints = self.entrypoints();
+        let index = entrypoints.iter().position(|it| it.entrypoint == path)?;
+        let validation = || validation::run(self, &entrypoints[index], control);
+        Some(pool::install(|| {
+            self.link_one(index, validation, &Durations::default(), &[])
+        }))
+    }
+
+    fn link_one(
+        &self,
+        index: usize,
+        validation: impl FnOnce() -> Validation + Send,
+        durations: &Durations,
+        bases: &[Option<Base<'_>>],
+    ) -> DependencyGraph {
+        let base = bases
+            .get(index)
+            .copied()
+            .flatten()
+            .map(|(graph, transition): Base<'_>| {
+                link::internal::Base::new(graph.linked(), transition)
+            });
+
+        let inputs = Inputs {
+            snapshot: self.clone(),
+            durations: durations.clone(),
+        };
+        DependencyGraph(Arc::new(OwnedGraph::new(inputs, |inputs| {
+            let entrypoint = &inputs.snapshot.entrypoints()[index];
+            let options = Options {
+                durations: Some(&inputs.durations),
+            };
+            let history = match &base {
+                Some(base) => History::Applied(base),
+                None if index < bases.len() => History::NewCluster,
+                None => History::Unknown,
+            };
+
+            let config = inputs.snapshot.configs().of(&entrypoint.entrypoint);
+            let inputs = link::internal::Inputs {
+                entrypoint,
+                config,
+                extensions: &config.extensions,
+                options,
+                catalog: inputs.snapshot.catalog(),
+                summaries: &inputs.snapshot.cache().summaries,
+                history,
+            };
+            link::internal::link(&inputs, Box::new(validation))
+        })))
     }
 }

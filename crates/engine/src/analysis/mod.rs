@@ -67,6 +67,8 @@ pub(crate) struct Control {
 pub struct Analysis {
     snapshot: Snapshot,
     graphs: Vec<DependencyGraph>,
+    /// The graphs of the base revision, if there is one.
+    pub(crate) base_graphs: Vec<DependencyGraph>,
     pub(crate) results: Vec<EntrypointResult>,
     pub(crate) notices: Vec<Notice>,
     pub(crate) impacts: Vec<Impact>,
@@ -173,6 +175,7 @@ impl Snapshot {
         Analysis {
             snapshot: self.clone(),
             graphs,
+            base_graphs: Vec::new(),
             results,
             notices,
             impacts: Vec::new(),

@@ -39,6 +39,7 @@ impl Comparison {
             });
         }
         analysis.edit_evidence = self.edit_evidence.clone();
+        analysis.base_graphs = before.graphs().to_vec();
         analysis.impacts = self.impacts(&analysis);
 
         analysis

@@ -32,15 +32,9 @@ impl Comparison {
     }
 
     /// Returns the changes of each entrypoint of the head, grouped for a review.
-    pub(crate) fn rows(&self, analysis: &Analysis) -> Vec<Vec<Row>> {
+    pub(crate) fn rows(&self, rejected: &[Rejected]) -> Vec<Vec<Row>> {
         self.map_changes(|changes, index| {
-            // The analysis can be that of another comparison, so an index would not do.
-            let path = &self.head().entrypoints()[index].entrypoint;
-            let mut analysed = analysis.snapshot().entrypoints().iter();
-            let position = analysed.position(|rendered| rendered.entrypoint == *path);
-            let rejected = position.and_then(|position| analysis.rejected.get(position));
-
-            impact::internal::rows(&changes.without(rejected.cloned().unwrap_or_default()))
+            impact::internal::rows(&changes.without(rejected[index].clone()))
         })
     }
 

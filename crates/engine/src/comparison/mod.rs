@@ -23,7 +23,6 @@ use transition::{Compared, Transition};
 use vfs::{Kind, Tree};
 use yaml::SourceMap;
 
-use crate::review::Repair;
 use crate::{Error, Project, RenderOptions, Snapshot, pool, review};
 
 /// The snapshots before and after a change, with their objects paired.
@@ -39,8 +38,6 @@ pub struct Comparison {
     empty: RenderedEntrypoint,
     /// The files of the base and the head, if they are known.
     trees: Option<Arc<AssertUnwindSafe<Sides<Tree>>>>,
-    /// In a review, the components whose base does not build.
-    pub(crate) repairs: Vec<Repair>,
     /// In a review, the same comparison with every suspended component resumed, if there is one.
     pub(crate) resumed: Option<Arc<Comparison>>,
     /// The effects of the edits, for the merge of shards.
@@ -66,30 +63,11 @@ impl Project {
         base: &Project,
         options: &RenderOptions<'_>,
     ) -> Result<Comparison, Error> {
-        let mut revisions = self.render_both(base, options)?;
-
-        let mut comparison = Comparison::of_revisions(&mut revisions)?;
-        comparison.add_edits();
-        comparison.add_rollout(&revisions)?;
-
-        if inactive::exists(&revisions.base.snapshot) || inactive::exists(&revisions.head.snapshot)
-        {
-            comparison.compare_inactive(&mut revisions)?;
-        } else {
-            comparison.add_inactive(Vec::new());
-        }
-
-        // Both revisions share the cache, and only its last owner frees it.
-        drop(revisions.head);
-        if let Some(cache) = revisions.base.options.cache {
-            cache.drop_in_background();
-        }
-
-        Ok(comparison)
+        Comparison::complete(self.render_both(base, options)?)
     }
 
     /// Renders the head, and then the base with what the head has built and fetched.
-    fn render_both<'a>(
+    pub(crate) fn render_both<'a>(
         &self,
         base: &Project,
         options: &RenderOptions<'a>,
@@ -114,6 +92,7 @@ impl Project {
 }
 
 /// One side of a comparison, with the means to render it again.
+#[derive(Clone)]
 pub(crate) struct Revision<'a> {
     pub project: Project,
     pub options: RenderOptions<'a>,
@@ -150,14 +129,32 @@ impl Comparison {
         Self::of_trees(base, head, None)
     }
 
-    fn of_revisions(revisions: &mut Sides<Revision<'_>>) -> Result<Self, Error> {
-        review::restore_secret_values(revisions)?;
+    /// Compares two rendered revisions, and adds every effect that needs further renders.
+    pub(crate) fn complete(mut revisions: Sides<Revision<'_>>) -> Result<Self, Error> {
+        let mut comparison = Comparison::of_revisions(&mut revisions)?;
+        comparison.add_edits();
+        comparison.add_rollout(&revisions)?;
 
-        let mut repairs = Vec::new();
-        if revisions.head.options.is_review {
-            repairs = review::restore_failed(revisions)?;
+        if inactive::exists(&revisions.base.snapshot) || inactive::exists(&revisions.head.snapshot)
+        {
+            comparison.compare_inactive(&mut revisions)?;
+        } else {
+            comparison.add_inactive(Vec::new());
         }
+
+        // Both revisions share the cache, and only its last owner frees it.
+        drop(revisions.head);
+        if let Some(cache) = revisions.base.options.cache {
+            cache.drop_in_background();
+        }
+
+        Ok(comparison)
+    }
+
+    pub(crate) fn of_revisions(revisions: &mut Sides<Revision<'_>>) -> Result<Self, Error> {
+        review::restore_secret_values(revisions)?;
         upgrades::render(revisions)?;
+
         if revisions.head.options.is_review {
             review::carry_unavailable(revisions)?;
             // These steps can render again, which can make other digests differ.
@@ -166,10 +163,7 @@ impl Comparison {
 
         let trees = revisions.as_ref().map(|revision| revision.project.tree());
         let Sides { base, head } = revisions.as_ref().map(|revision| revision.snapshot.clone());
-        Ok(Comparison {
-            repairs,
-            ..Self::of_trees(base, head, Some(trees))
-        })
+        Ok(Self::of_trees(base, head, Some(trees)))
     }
 
     /// Renders the revisions again with their suspended and unapplied components, and adds what
@@ -190,7 +184,6 @@ impl Comparison {
             return Ok(());
         }
 
-        self.repairs.extend_from_slice(&complete.repairs);
         let mut resumed = complete.resume();
         resumed.add_edits();
         self.edit_evidence.pair(&mut resumed.edit_evidence);
@@ -242,24 +235,32 @@ impl Comparison {
         Ok(())
     }
 
-    /// Adds the deletions of objects that are not rendered: those of the components whose base
-    /// does not build, then those in `suspended`, which has a list per entrypoint or is empty.
-    fn add_inactive(&mut self, suspended: Vec<Vec<InactiveDeletion>>) {
-        let mut suspended = suspended.into_iter();
-        let entrypoints = self.head.entrypoints().iter();
-
-        for (rendered, pairing) in entrypoints.zip(&mut self.pairings) {
-            let repairs = self.repairs.iter();
-            let own = repairs.filter(|repair| repair.entrypoint == rendered.entrypoint);
-            let mut deletions: Vec<_> = own.flat_map(|repair| repair.lost.clone()).collect();
-            deletions.extend(suspended.next().unwrap_or_default());
-            pairing.transition.effects.inactive = Some(deletions);
+    /// Adds the deletions below suspended components, given a list for each entrypoint, or none.
+    fn add_inactive(&mut self, deletions: Vec<Vec<InactiveDeletion>>) {
+        let mut deletions = deletions.into_iter();
+        for pairing in &mut self.pairings {
+            pairing.transition.effects.inactive = Some(deletions.next().unwrap_or_default());
         }
+    }
+
+    /// Returns the possible deletions among the objects that an entrypoint does not render.
+    pub(crate) fn inactive_deletions(
+        &mut self,
+        entrypoint: &str,
+    ) -> Option<&mut Vec<InactiveDeletion>> {
+        let mut entrypoints = self.head.entrypoints().iter();
+        let index = entrypoints.position(|it| it.entrypoint == entrypoint)?;
+        self.pairings[index].transition.effects.inactive.as_mut()
+    }
+
+    /// Returns the comparison that has the most builds, which includes suspended components.
+    pub(crate) fn with_suspended(&self) -> &Self {
+        self.resumed.as_deref().unwrap_or(self)
     }
 
     /// Compares the same snapshots as if nothing were suspended. A component that the change
     /// deletes is never resumed.
-    fn resume(&self) -> Self {
+    pub(crate) fn resume(&self) -> Self {
         let remains =
             |entrypoint: &str, old: &Component| self.head.counterpart(entrypoint, old).is_some();
         let (base, head) = (self.base.resuming(remains), self.head.resuming(|_, _| true));
@@ -287,7 +288,6 @@ impl Comparison {
             pairings,
             empty,
             trees: trees.map(|trees| Arc::new(AssertUnwindSafe(trees.map(Tree::clone)))),
-            repairs: Vec::new(),
             resumed: None,
             edit_evidence: Default::default(),
         }

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use config::Config;
 use ecow::EcoString;
-use flux::internal::{Charts, ComponentFiles, FileLog, LiveReleases, Probe, with_new_addresses};
+use flux::internal::{
+    Charts, ComponentFiles, EarlierBuild, FileLog, LiveReleases, Probe, with_new_addresses,
+};
 use link::internal::Catalog;
 use lint::{Notice, Redactor};
 use model::{Component, ComponentId, RenderedEntrypoint, Repository};
@@ -39,6 +41,8 @@ struct Contents {
     redactor: Arc<Redactor>,
     cache: Arc<Results>,
     packages: Packages,
+    /// The files of earlier revisions, which the spans of some objects point into.
+    earlier_sources: Vec<Arc<SourceMap>>,
 }
 
 impl Snapshot {
@@ -64,6 +68,7 @@ impl Snapshot {
             redactor,
             cache,
             packages,
+            earlier_sources: Vec::new(),
         };
 
         Snapshot {
@@ -113,7 +118,11 @@ impl Snapshot {
             all.worlds.extend(entrypoints.cloned());
             let secrets = self.configs().with_all_secrets();
             let redactor = crate::pool::install(|| Redactor::new(&all, &secrets));
-            Arc::make_mut(&mut self.contents).redactor = Arc::new(redactor);
+
+            let contents = Arc::make_mut(&mut self.contents);
+            contents.redactor = Arc::new(redactor);
+            let sources = earlier.iter().map(|it| it.repository().texts.clone());
+            contents.earlier_sources.extend(sources);
         }
         self
     }
@@ -147,6 +156,12 @@ impl Snapshot {
     /// Returns the source and the recorded reads of a component.
     pub(crate) fn files(&self, entrypoint: &str, id: ComponentId) -> Option<&ComponentFiles> {
         self.builds.0.1.of(entrypoint, id)
+    }
+
+    /// Returns the build of a component, so that a later revision can use it.
+    pub(crate) fn build(&self, entrypoint: &str, id: ComponentId) -> Option<EarlierBuild> {
+        let (charts, files) = &self.builds.0;
+        EarlierBuild::new(self.entrypoint(entrypoint)?, id, charts, files)
     }
 
     /// Looks up an entrypoint by its directory.

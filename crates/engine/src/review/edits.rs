@@ -7,18 +7,18 @@ use std::sync::Arc;
 use ecow::{EcoString, eco_format};
 use model::internal::KUSTOMIZATION_FILES;
 use vfs::Tree;
-use yaml::{FileId, SourceFile, SourceMap, Span};
+use yaml::{FileId, Location, SourceFile, SourceMap, Span};
 
 /// The index of the base in a pair of revisions.
 pub(super) const BASE: usize = 0;
 /// The index of the head.
 pub(super) const HEAD: usize = 1;
 
-pub(super) fn is_kustomization(path: &str) -> bool {
+pub(crate) fn is_kustomization(path: &str) -> bool {
     KUSTOMIZATION_FILES.contains(&path.rsplit('/').next().unwrap_or(path))
 }
 
-pub(super) fn parent(path: &str) -> &str {
+pub(crate) fn parent(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(directory, _)| directory)
 }
 
@@ -63,6 +63,7 @@ impl Hunk {
 pub(super) struct Edits<'a> {
     maps: [&'a SourceMap; 2],
     pub files: BTreeMap<EcoString, Vec<Hunk>>,
+    versions: BTreeMap<EcoString, Versions>,
     /// The files that a revision reads or that select its files, and that are not manifests.
     others: BTreeSet<EcoString>,
     trees: [&'a Tree; 2],
@@ -103,21 +104,22 @@ impl<'a> Edits<'a> {
             }
         }
 
-        let files = read.into_iter().filter_map(|(path, versions)| {
+        let files = read.iter().filter_map(|(path, versions)| {
             let texts = [BASE, HEAD].map(|side| match &versions[side] {
                 Some((_, file)) => file.text.clone(),
                 None => {
-                    let bytes = trees[side].read(&path).unwrap_or_default();
+                    let bytes = trees[side].read(path).unwrap_or_default();
                     config::decode_text(&bytes).unwrap_or_default().into()
                 }
             });
-            let hunks = hunks(&texts, &versions);
-            (!hunks.is_empty()).then_some((path, hunks))
+            let hunks = hunks(&texts, versions);
+            (!hunks.is_empty()).then(|| (path.clone(), hunks))
         });
 
         Edits {
             maps,
             files: files.collect(),
+            versions: read,
             others,
             trees,
         }
@@ -147,9 +149,33 @@ impl<'a> Edits<'a> {
         Some(self.maps[side].location(span)?.file)
     }
 
+    /// Returns the location of a span in the version of its file that a side has. An object that
+    /// Flux last applied several commits ago has its spans in the version of that time.
+    fn locate(&self, side: usize, span: Span) -> Option<Location> {
+        let at = self.maps[side].location(span)?;
+        let Some((id, current)) = &self.versions.get(&at.file)?[side] else {
+            return Some(at);
+        };
+        let earlier = self.maps[side].get(at.span.file)?;
+        if side == HEAD || *id == at.span.file || yaml::unknown::contains(&earlier.text) {
+            return Some(at);
+        }
+
+        let own = at.line as usize - 1;
+        let hunks = diff::internal::changed_lines(&earlier.text, &current.text);
+        let index = match hunks.iter().rfind(|[old, _]| old.start <= own) {
+            None => own,
+            Some([old, new]) if own >= old.end => own - old.end + new.end,
+            Some([_, new]) if new.is_empty() => return None,
+            Some([_, new]) => new.start,
+        };
+        let start = *current.line_starts().get(index)? as usize;
+        self.maps[side].location(Span::new(*id, start, start))
+    }
+
     /// Returns the changed line at a span.
     pub fn at(&self, side: usize, span: Span) -> Option<Line> {
-        let at = self.maps[side].location(span)?;
+        let at = self.locate(side, span)?;
         self.files.get(&at.file)?.iter().find_map(|hunk| {
             let index = at.line as usize - 1;
             let position = hunk.lines[side]
@@ -165,7 +191,7 @@ impl<'a> Edits<'a> {
             return Some(line);
         }
 
-        let at = self.maps[side].location(span)?;
+        let at = self.locate(side, span)?;
         let (hunks, file) = (
             self.files.get(&at.file)?,
             self.maps[side].get(at.span.file)?,

@@ -1,6 +1,5 @@
 //! The effects of a change on suspended components, once they are resumed.
 
-use impact::internal::Row;
 use model::{Component, ComponentId};
 use transition::Side;
 use transition::internal::is_inactive;
@@ -16,7 +15,7 @@ fn is_hidden(ordinary: &Snapshot, entrypoint: &str, component: &Component) -> bo
 
 /// Analyses the change as if nothing were suspended, if it affects what is. Otherwise an
 /// application that was switched off would keep others from changing.
-pub fn analyse_resumed(
+pub(crate) fn analyse_resumed(
     comparison: &Comparison,
     options: &AnalysisOptions,
     touches_all: bool,
@@ -30,7 +29,7 @@ pub fn analyse_resumed(
 pub(crate) fn affects_hidden(comparison: &Comparison, resumed: &Comparison) -> bool {
     resumed.entrypoints().any(|compared| {
         let transition = compared.transition;
-        let changed = transition.edited();
+        let changed = transition.edited().chain(transition.deleted_by_move());
         let new = changed
             .map(|pair| pair.head)
             .chain(transition.added.clone());
@@ -65,28 +64,4 @@ pub(crate) fn affects_hidden(comparison: &Comparison, resumed: &Comparison) -> b
             })
         })
     })
-}
-
-/// Returns the changes of each entrypoint of the head by its directory, grouped for a review.
-pub fn rows(comparison: &Comparison, analysis: &Analysis) -> Vec<(String, Vec<Row>)> {
-    let view = comparison.resumed.as_deref().unwrap_or(comparison);
-    let mut all = Vec::new();
-    for (rendered, mut rows) in view.head().entrypoints().iter().zip(view.rows(analysis)) {
-        let path = &rendered.entrypoint;
-        for row in rows.iter_mut().filter(|_| comparison.resumed.is_some()) {
-            let is_named = |it: &&Component| {
-                row.name.split_once('/') == Some((&it.key.namespace, &it.key.name))
-            };
-            let mut named = rendered.components.iter().filter(is_named).peekable();
-            // The edit that suspends a component takes effect at once.
-            let is_postponed = named.peek().is_some()
-                && named.all(|it| {
-                    is_hidden(comparison.head(), path, it) && is_hidden(comparison.base(), path, it)
-                });
-            row.is_postponed = is_postponed;
-        }
-        all.push((path.to_string(), rows));
-    }
-
-    all
 }

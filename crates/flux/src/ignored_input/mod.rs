@@ -12,7 +12,7 @@ use ecow::EcoString;
 use model::{Component, ComponentId, IgnoredInput, IgnoredReason, RenderedEntrypoint};
 use yaml::Span;
 
-use crate::support::usage::Usage;
+use crate::support::usage::{Usage, UsageLog};
 use crate::workspace::Workspace;
 
 struct Build<'a> {
@@ -30,8 +30,11 @@ struct Ignored {
 }
 
 /// Fills in [`RenderedEntrypoint::ignored_inputs`].
-pub(crate) fn record(workspace: &Workspace<'_>, entrypoints: &mut [RenderedEntrypoint]) {
-    let log = std::mem::take(&mut *workspace.usage_log());
+pub(crate) fn record(
+    workspace: &Workspace<'_>,
+    log: &UsageLog,
+    entrypoints: &mut [RenderedEntrypoint],
+) {
     let mut builds = Vec::new();
     for (entrypoint, rendered) in entrypoints.iter().enumerate() {
         let usages = log.get(&rendered.entrypoint).into_iter().flatten();

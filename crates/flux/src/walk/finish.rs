@@ -112,7 +112,7 @@ impl Walk<'_> {
         });
         let files = files.collect();
         let path = self.entrypoint.path.clone();
-        self.workspace.file_log().0.insert(path, files);
+        self.workspace.file_log().components.insert(path, files);
 
         let lacking = unfetched::collect(slots.clone(), &components, &mut sources);
         let go_modules = source_facts::go_modules(&components, &mut sources);

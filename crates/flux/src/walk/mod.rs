@@ -53,7 +53,7 @@ use crate::repository::{evidence, helmfile, unreached};
 use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
 use crate::{BuildCache, Progress, SecretValues, Settings};
-pub use stand_ins::StandIns;
+pub use stand_ins::{EarlierBuild, StandIns};
 
 /// Renders all components of all entrypoints in a repository.
 ///
@@ -293,9 +293,13 @@ fn render_workspace(
         settings,
         &source_map,
     );
-    crate::ignored_input::record(&workspace, &mut worlds);
+    let usages = std::mem::take(&mut *workspace.usage_log());
+    crate::ignored_input::record(&workspace, &usages, &mut worlds);
 
-    let files = std::mem::take(&mut *workspace.file_log());
+    let mut files = std::mem::take(&mut *workspace.file_log());
+    if workspace.is_comparison {
+        files.usages = usages;
+    }
     workspace.drop_in_background();
     rayon::spawn(move || drop(own));
     if let Some(scanned) = scanned {

@@ -1,20 +1,24 @@
-//! Objects from another revision that take the place of those which cannot be rendered.
+//! Objects from another revision that take the place of those which cannot be rendered, or which
+//! Flux has not applied.
 
 use std::sync::Arc;
 
 use ecow::EcoString;
 use model::internal::Summaries;
-use model::{Component, ComponentKey, Identity, Object, Rendered, State};
+use model::{
+    Component, ComponentId, ComponentKey, Identity, Object, Problem, Rendered, RenderedEntrypoint,
+    State,
+};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Span;
 
 use crate::extract::extract;
+use crate::release::compose::effects::{Charts, Inputs};
+use crate::repository::files::FileLog;
+use crate::support::usage::Usage;
 use crate::walk::component::Slot;
-use crate::walk::helm_release::ReleaseState;
 
 /// The stand-ins of components, by entrypoint, cluster and key.
-///
-/// The objects of another revision have no spans, because each revision has its own source map.
 #[derive(Clone, Default)]
 pub struct StandIns {
     results: FxHashMap<(EcoString, EcoString, ComponentKey), StandIn>,
@@ -26,8 +30,39 @@ pub struct StandIns {
 enum StandIn {
     /// The objects that complete an unavailable component. It remains partial.
     Unavailable(Vec<Arc<Object>>),
-    /// The result that replaces a failed build, or `None` for the objects that are known despite it.
-    Failed(Option<State>),
+    /// The objects that a component has in the cluster, with the build that they are from.
+    Applied(State, Option<Arc<EarlierBuild>>),
+}
+
+/// What the build of a component in an earlier commit yields besides its objects.
+pub struct EarlierBuild {
+    problems: Vec<Problem>,
+    usage: Usage,
+    hook_events: Vec<EcoString>,
+    inputs: Option<Arc<Inputs>>,
+}
+
+impl EarlierBuild {
+    /// Collects the build of a component from the results of a render.
+    pub fn new(
+        rendered: &RenderedEntrypoint,
+        id: ComponentId,
+        charts: &Charts,
+        files: &FileLog,
+    ) -> Option<Self> {
+        let component = rendered.component(id)?;
+        let hook_events = component.release().map(|spec| spec.hook_events.clone());
+        Some(EarlierBuild {
+            problems: component.problems.clone(),
+            usage: files
+                .usages
+                .get(&rendered.entrypoint)?
+                .get(id.index())?
+                .clone(),
+            hook_events: hook_events.unwrap_or_default(),
+            inputs: charts.inputs(&rendered.entrypoint, id),
+        })
+    }
 }
 
 impl StandIns {
@@ -76,25 +111,23 @@ impl StandIns {
         );
     }
 
-    /// Replaces the failed build of a component with the result of an `earlier` one. Without that,
-    /// the objects that the failed build found count as applied.
-    pub fn if_failed(
+    /// Replaces the objects of a component with those that it has in the cluster. Without `build`,
+    /// it keeps its own inputs.
+    ///
+    /// The objects keep their spans, so their revisions must share a cache with this one, and stay
+    /// alive as long as it does.
+    pub fn pin(
         &mut self,
         entrypoint: &EcoString,
-        failed: &Component,
-        earlier: Option<&State>,
+        component: &Component,
+        objects: State,
+        build: Option<EarlierBuild>,
     ) {
-        let objects = |rendered: &Rendered| Rendered {
-            objects: detached(&rendered.objects),
-        };
-        let state = match earlier {
-            Some(State::Rendered(all)) => Some(State::Rendered(objects(all))),
-            Some(State::Partial(some, reason)) => {
-                Some(State::Partial(objects(some), reason.clone()))
-            }
-            _ => None,
-        };
-        self.insert(entrypoint, failed, StandIn::Failed(state));
+        self.insert(
+            entrypoint,
+            component,
+            StandIn::Applied(objects, build.map(Arc::new)),
+        );
     }
 
     fn insert(&mut self, entrypoint: &EcoString, component: &Component, stand_in: StandIn) {
@@ -114,39 +147,44 @@ impl StandIns {
             slot.key.clone(),
         );
 
-        let mut unfetched = slot.release.unfetched.clone();
         let state = match (self.results.get(&id), &slot.state) {
             _ if slot.skip_reason().is_some() => return,
             (Some(StandIn::Unavailable(others)), State::Opaque(reason)) => {
+                slot.release.hook_events.clear();
                 State::Partial(completed(&[], others), reason.clone())
             }
             (Some(StandIn::Unavailable(others)), State::Partial(own, reason)) => {
+                slot.release.hook_events.clear();
                 State::Partial(completed(&own.objects, others), reason.clone())
             }
-            // A build that lacks remote content fails only at the end of the walk.
-            (Some(StandIn::Failed(earlier)), state)
-                if matches!(state, State::Failed(_)) || slot.lacks_remote_content() =>
-            {
-                let own = match state {
-                    State::Failed(own) | State::Partial(own, _) => own.clone(),
-                    State::Rendered(_) | State::Opaque(_) => Rendered::default(),
-                };
-                slot.problems.clear();
-                unfetched = None;
-                earlier.clone().unwrap_or(State::Rendered(own))
+            (Some(StandIn::Applied(objects, build)), _) => {
+                replace_build(slot, build.as_deref());
+                objects.clone()
             }
             _ => return,
         };
 
         if let State::Rendered(all) | State::Partial(all, _) = &state {
             slot.definitions = extract(&all.objects, summaries);
-            slot.release = ReleaseState {
-                inputs: slot.release.inputs.take(),
-                unfetched,
-                ..ReleaseState::default()
-            };
         }
+        // Restoring the values of its Secrets would undo the stand-in.
+        slot.release.has_digests = false;
         slot.state = state;
+    }
+}
+
+fn replace_build(slot: &mut Slot, earlier: Option<&EarlierBuild>) {
+    // A build that lacks remote content would fail at the end of the walk.
+    if matches!(slot.state, State::Failed(_)) || slot.lacks_remote_content() {
+        slot.problems.clear();
+        slot.release.unfetched = None;
+    }
+
+    if let Some(earlier) = earlier {
+        slot.problems.clone_from(&earlier.problems);
+        slot.usage.clone_from(&earlier.usage);
+        slot.release.hook_events.clone_from(&earlier.hook_events);
+        slot.release.inputs.clone_from(&earlier.inputs);
     }
 }
 
@@ -154,6 +192,7 @@ fn detached(objects: &[Arc<Object>]) -> Vec<Arc<Object>> {
     objects.iter().map(|it| detach(it)).collect()
 }
 
+/// Removes the spans of an object, so that no finding points into another revision.
 fn detach(object: &Object) -> Arc<Object> {
     let mut object = object.clone();
     Arc::make_mut(&mut object.node).each_span(&mut |span| *span = Span::NONE);

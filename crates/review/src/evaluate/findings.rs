@@ -45,7 +45,7 @@ impl FindingId {
     }
 }
 
-/// What makes a finding of the resumed view the same as one of the ordinary view.
+/// What makes the findings of two views the same.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Subject {
     id: FindingId,
@@ -89,35 +89,46 @@ pub fn counts(analysis: &Analysis, finding: &Finding) -> bool {
 }
 
 impl Evaluation {
-    /// Records the findings of the ordinary view, and the new ones that only the resumed view has.
+    /// Records the findings of the ordinary view, and the new ones that only another view has.
     pub(super) fn add_findings(&self, values: &Values<'_>, drafts: &mut Vec<Draft>) {
         for found in self.ordinary.findings() {
             drafts.extend(self.record(&self.ordinary, found, values));
         }
 
-        let Some(resumed) = &self.resumed else {
-            return;
-        };
-        let is_new = |found: &Found<'_>| !found.finding.is_existing();
-        let ordinary = self.ordinary.findings().filter(is_new);
-        let known: BTreeSet<Subject> = ordinary.map(Subject::of).collect();
-
-        for found in resumed.findings().filter(is_new) {
-            if known.contains(&Subject::of(found)) {
-                continue;
-            }
-
-            let mut finding = found.finding.clone();
-            finding.prepend_note(POSTPONED);
-            let postponed = Found {
-                finding: &finding,
-                ..found
-            };
-            if let Some(mut draft) = self.record(resumed, postponed, values) {
-                draft.record.scenario = Scenario::Resumed;
-                drafts.push(draft);
+        let mut known = BTreeSet::from_iter(new_findings(&self.ordinary).map(Subject::of));
+        if let Some(resumed) = &self.resumed {
+            for found in unknown_findings(resumed, &mut known) {
+                if self.arrival.has_postponed(&found.finding.entrypoint) {
+                    drafts.extend(self.record_postponed(resumed, found, values));
+                } else {
+                    drafts.extend(self.record(resumed, found, values));
+                }
             }
         }
+
+        for view in &self.others {
+            for found in unknown_findings(view, &mut known) {
+                drafts.extend(self.record(view, found, values));
+            }
+        }
+    }
+
+    fn record_postponed(
+        &self,
+        view: &View,
+        found: Found<'_>,
+        values: &Values<'_>,
+    ) -> Option<Draft> {
+        let mut finding = found.finding.clone();
+        finding.prepend_note(POSTPONED);
+        let postponed = Found {
+            finding: &finding,
+            ..found
+        };
+
+        let mut draft = self.record(view, postponed, values)?;
+        draft.record.scenario = Scenario::Resumed;
+        Some(draft)
     }
 
     fn record(&self, view: &View, found: Found<'_>, values: &Values<'_>) -> Option<Draft> {
@@ -187,6 +198,18 @@ impl Evaluation {
         draft.record.unbuilt = unbuilt;
         Some(draft)
     }
+}
+
+fn new_findings(view: &View) -> impl Iterator<Item = Found<'_>> {
+    view.findings().filter(|found| !found.finding.is_existing())
+}
+
+/// Returns the new findings of a view that are not `known` from other views, and adds them to that.
+fn unknown_findings<'a>(view: &'a View, known: &mut BTreeSet<Subject>) -> Vec<Found<'a>> {
+    let unknown =
+        Vec::from_iter(new_findings(view).filter(|it| !known.contains(&Subject::of(*it))));
+    known.extend(unknown.iter().copied().map(Subject::of));
+    unknown
 }
 
 /// Records a finding that does not count for the answer, if the summary shows those of its rule.

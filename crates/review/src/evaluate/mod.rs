@@ -5,7 +5,7 @@ mod findings;
 mod records;
 mod view;
 
-use engine::internal::{Account, BaselineSource};
+use engine::internal::{Account, Analysed, Arrival, BaselineSource, compare_applied};
 use engine::{AnalysisOptions, Condition, Error, Project, RenderOptions};
 use report::internal::review::{Entry, Level, Record};
 
@@ -31,6 +31,9 @@ pub(crate) struct Evaluation {
     pub ordinary: View,
     /// The same as if nothing were suspended, if the change affects what is.
     pub resumed: Option<View>,
+    /// The change from further states that the cluster is or may be in. Only their findings count.
+    others: Vec<View>,
+    arrival: Arrival,
     pub account: Account,
 }
 
@@ -56,19 +59,18 @@ impl Evaluation {
     ) -> Result<Self, Error> {
         let Revisions { base, head, .. } = &revisions;
         let baseline = revisions.baseline.read(head)?;
-        let comparison = head.compare(base, &focused(head, options)?)?;
 
         // Only the fixes of new findings are shown, and the analysis derives those in any case.
         let mut analysis_options = AnalysisOptions::default();
         analysis_options.skips_fixes = true;
         let touches_all = request.details.upgrade.is_requested();
 
-        let analysis = comparison.analyse(&analysis_options);
-        let resumed =
-            engine::internal::analyse_resumed(&comparison, &analysis_options, touches_all);
-        let ordinary = View::new(comparison, analysis, head, baseline.as_ref());
-        let resumed = resumed
-            .map(|(comparison, analysis)| View::new(comparison, analysis, head, baseline.as_ref()));
+        let options = focused(head, options)?;
+        let (views, arrival) =
+            compare_applied(head, base, &options, &analysis_options, touches_all)?;
+        let view = |it: Analysed| View::new(it.comparison, it.analysis, head, baseline.as_ref());
+        let (ordinary, resumed) = (view(views.ordinary), views.resumed.map(view));
+        let others = views.others.into_iter().map(view).collect();
 
         let complete = resumed.as_ref().unwrap_or(&ordinary);
         let account = engine::internal::account(&engine::internal::Reviewed {
@@ -77,6 +79,7 @@ impl Evaluation {
             comparison: &ordinary.comparison,
             analysed: &complete.comparison,
             analysis: &complete.analysis,
+            arrival: &arrival,
             touches_all,
         })?;
 
@@ -84,13 +87,18 @@ impl Evaluation {
             revisions,
             ordinary,
             resumed,
+            others,
+            arrival,
             account,
         })
     }
 
-    /// Iterates over the ordinary view, and then the resumed one.
+    /// Iterates over the ordinary view, the resumed one, and then the others.
     pub fn views(&self) -> impl Iterator<Item = &View> {
-        [&self.ordinary].into_iter().chain(&self.resumed)
+        [&self.ordinary]
+            .into_iter()
+            .chain(&self.resumed)
+            .chain(&self.others)
     }
 }
 

@@ -15,7 +15,9 @@ impl Evaluation {
     /// Returns everything that the evaluation has established.
     pub fn records(&self, request: &Request) -> Vec<Draft> {
         let paths = engine::internal::git_paths(&self.revisions.head);
-        let rows = engine::internal::rows(&self.ordinary.comparison, &self.ordinary.analysis);
+        let rows = self
+            .arrival
+            .rows(&self.ordinary.comparison, &self.ordinary.analysis);
         let values = Values::new(self, request.details.upgrade, &rows, &paths);
 
         let mut drafts = Vec::new();
@@ -92,7 +94,8 @@ impl Evaluation {
     /// Records the connections of the ordinary view, and those that only the resumed view has.
     fn add_connections(&self, drafts: &mut Vec<Draft>) {
         let mut known = HashSet::new();
-        for (view, scenario) in self.views().zip([Scenario::Committed, Scenario::Resumed]) {
+        let views = [&self.ordinary].into_iter().chain(&self.resumed);
+        for (view, scenario) in views.zip([Scenario::Committed, Scenario::Resumed]) {
             let entrypoints = view.comparison.head().entrypoints().iter();
             for (rendered, changes) in
                 entrypoints.zip(engine::internal::connections(&view.analysis))
@@ -102,7 +105,9 @@ impl Evaluation {
                     let connection = Connection::new(change, &cluster);
                     if known.insert(connection.clone()) {
                         let mut draft = Draft::of_cluster(&cluster, Entry::Connection(connection));
-                        draft.record.scenario = scenario;
+                        if self.arrival.has_postponed(&rendered.entrypoint) {
+                            draft.record.scenario = scenario;
+                        }
                         drafts.push(draft);
                     }
                 }

@@ -395,3 +395,47 @@ fn a_stored_installation_does_not_stand_for_an_upgrade() {
         review(&shop(NEW_TAG, &refuse_if(".Release.IsUpgrade"))).assert(Verdict::Unsafe, true);
     }
 }
+
+#[test]
+fn an_upgrade_does_not_hide_a_broken_installation() {
+    let refusal = refuse_if("and .Release.IsInstall (eq .Values.tag `b`)");
+    review_of(&shop(NEW_TAG, &refusal)).assert(Verdict::Unsafe, true);
+
+    let only_installed = only_if(".Release.IsInstall", &web("Sometimes"));
+    review_of(&shop(NEW_TAG, &only_installed))
+        .says("only a new installation has Deployment/default/web");
+}
+
+#[test]
+fn an_old_fault_that_only_upgrades_have_is_named() {
+    let template = only_if(".Release.IsUpgrade", &web("Sometimes"));
+    review_of(&shop(NEW_TAG, &template))
+        .assert(Verdict::Check, false)
+        .says("the upgrade fails");
+}
+
+#[test]
+fn an_upgrade_deletes_a_secret_that_it_does_not_render_again() {
+    let reader = deployment(
+        "web",
+        &["image: web:1", "envFrom: [{secretRef: {name: db}}]"],
+    );
+    for condition in [
+        ".Release.IsInstall",
+        "«true|not (lookup `v1` `Secret` `default` `db`)»",
+    ] {
+        let template = only_if(condition, &secret("name: db", "x")) + &reader;
+        review_of(&with_new_version(&shop(NEW_TAG, &template))).assert(Verdict::Unsafe, true);
+    }
+}
+
+#[test]
+fn lookup_does_not_reveal_what_another_chart_has_in_a_secret() {
+    let value = "{{ .Values.key }}";
+    let provider = secret("name: db", value) + &config_map("db", &format!("key: '{value}'"));
+    let found = "{{ dig `data` `key` `Always` (lookup `v1` `ConfigMap` `default` `db`) }}";
+    let reader = with_new_version(&shop(NEW_TAG, &web(&format!("«Always|'{found}'»"))));
+
+    let outcome = review_of(&(release("db", "values: {key: Zq8xLm2Vt9Kw}", &provider) + &reader));
+    assert_omits(&outcome, "Zq8xLm2Vt9Kw");
+}

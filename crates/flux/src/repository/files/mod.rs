@@ -18,6 +18,7 @@ pub use listings::Listings;
 pub use published::{Publication, publications};
 
 use crate::inputs::mirror::CopyOrigin;
+use crate::support::usage::UsageLog;
 
 /// The accesses of one build to the artifact of its source.
 #[derive(Clone)]
@@ -127,12 +128,16 @@ impl ComponentFiles {
 
 /// The files of each component, by entrypoint path.
 #[derive(Default)]
-pub struct FileLog(pub(crate) FxHashMap<EcoString, Vec<ComponentFiles>>);
+pub struct FileLog {
+    pub(crate) components: FxHashMap<EcoString, Vec<ComponentFiles>>,
+    /// What the builds have used of their files. Only the revisions of a comparison keep that.
+    pub(crate) usages: UsageLog,
+}
 
 impl FileLog {
     /// Whether any build has read a file, or has a source that copies it.
     pub fn reads(&self, path: &str) -> bool {
-        self.0.values().flatten().any(|files| {
+        self.components.values().flatten().any(|files| {
             let mut copied = files.ingredients.copied.iter();
             files.read().any(|read| read == path)
                 || copied.any(|directory| vfs::internal::below(path, directory).is_some())
@@ -141,6 +146,6 @@ impl FileLog {
 
     /// Returns the files of a component.
     pub fn of(&self, entrypoint: &str, id: ComponentId) -> Option<&ComponentFiles> {
-        self.0.get(entrypoint)?.get(id.index())
+        self.components.get(entrypoint)?.get(id.index())
     }
 }

@@ -127,6 +127,12 @@ impl Request<'_> {
         let analyse = |head: &Project, options: RenderOptions<'_>| {
             let all = AnalysisOptions::default();
             Ok::<_, Error>(match base {
+                Some(base) if options.is_review => {
+                    let (views, _) =
+                        engine::internal::compare_applied(head, base, &options, &all, false)?;
+                    project::protect(&views.ordinary.comparison);
+                    views.ordinary.analysis
+                }
                 Some(base) => project::compare_with(head, base, options, true)?.analyse(&all),
                 None => project::render(head, options, true)?.analyse(&all),
             })

@@ -194,13 +194,13 @@ fn data_that_survives_its_object_is_at_most_a_warning() {
 }
 
 #[test]
-fn an_existing_error_neither_fails_nor_appears() {
+fn an_existing_error_blocks_a_change_without_failing_it() {
     let repo = repository(&[web("image: web:«1.0|1.1», imagePullPolicy: Sometimes")]);
     let text = assert_review(
         &repo,
         &[],
         0,
-        "safe: changes flux-system/flux-system, restarts 1 workload",
+        "check: an earlier fault blocks flux-system/flux-system",
     );
     assert!(
         text.contains("web image 1.0 → 1.1 (minor)") && !text.contains("Sometimes"),

@@ -55,7 +55,8 @@ fn equal_effects_in_several_clusters_appear_once() {
     let text = assert_review(&fleet(), &[], 1, "unsafe: deletes data in 2 of 3 clusters");
     for line in [
         "(50Gi) is deleted in clusters/a, clusters/c\n",
-        "image 1 → 2 (major), restarts 1 workload\n",
+        "image 1 → 2 (major)\n",
+        "this change cannot arrive",
         "warning[FL-G009]",
         "1 existing finding is",
     ] {

@@ -123,6 +123,10 @@ impl Charts {
         }
     }
 
+    pub(crate) fn inputs(&self, entrypoint: &EcoString, id: ComponentId) -> Option<Arc<Inputs>> {
+        self.releases.get(&(entrypoint.clone(), id)).cloned()
+    }
+
     /// Returns a release of an entrypoint.
     pub fn release(&self, entrypoint: &EcoString, id: ComponentId) -> Option<Probe<'_>> {
         Some(Probe {
