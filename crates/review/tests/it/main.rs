@@ -2,6 +2,7 @@
 
 #![cfg(test)]
 
+mod applied;
 mod approvals;
 mod commits;
 mod crds;
