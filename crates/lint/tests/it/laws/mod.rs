@@ -1,6 +1,8 @@
 //! Laws of a review, checked on every example that has a base. A new rule is covered without
 //! further work.
 
+mod history;
+
 use std::collections::BTreeSet;
 
 use config::FILE_NAME;
