@@ -3,7 +3,7 @@
 
 Each commit is compared with its first parent, without configuration. Put `kyverno` in PATH.
 
-An *objection* is a new error or warning, or a part that is `not-proven` or `not-verified`. Those that only report
+An *objection* is a new error or warning, or a part that is `not-proven`, `not-verified` or `blocked`. Those that only say
 that the run is offline do not count. An objection is *needless* unless it is labelled `right` or `input`, so label
 new ones in the table. A commit is *harmless* if it has no label `right` or `missed`, and it *has its inputs* if it
 has no label `input`.
@@ -63,7 +63,7 @@ def objections(review: Json) -> dict[str, str]:
     for finding in review["findings"]:
         if "--offline" not in str(finding):
             messages[finding["rule"]] = finding["message"]
-    for name, key in (("not-proven", "notProven"), ("not-verified", "notVerified")):
+    for name, key in (("not-proven", "notProven"), ("not-verified", "notVerified"), ("blocked", "blocked")):
         for part in review.get(key, []):
             if "--offline" not in part["reason"]:
                 messages[name] = f"{part['component']}: {part['reason']}"

@@ -163,7 +163,8 @@ impl Step<'_> {
         let title = format!("removed `{name}`");
         let rows = items(&self.review["changes"]).filter(|row| arrives(row));
         rows.flat_map(|row| items(&row["objects"]))
-            .any(|object| text(&object["title"]).starts_with(&title))
+            .map(|object| text(&object["title"]))
+            .any(|it| it.starts_with(&title) && !it.contains("stays in the cluster"))
     }
 
     fn reports_lost_data(&self, name: &str) -> bool {
