@@ -118,6 +118,14 @@ impl Backlog {
     ) -> Result<(), Error> {
         let mut stops = self.stops.base.clone();
 
+        // Only the program shows since when one of its policies rejects an object.
+        let may_be_policy = |it: &Stop| !it.is_certain && matches!(it.cause, Cause::Rejected(_));
+        if let Some(history) = &mut history
+            && stops.values().any(may_be_policy)
+        {
+            history.control.skips_programs = control.skips_programs;
+        }
+
         loop {
             let next = self.select(&stops, base);
             if next.is_empty() {

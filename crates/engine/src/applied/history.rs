@@ -21,7 +21,7 @@ use crate::{DependencyGraph, Project};
 /// The first parents of the base by their distance from it. The base itself has the distance 0.
 pub(super) struct History<'a> {
     revisions: Sides<&'a Revision<'a>>,
-    pub control: &'a Control,
+    pub control: Control,
     repository: GitRepository,
     pub ancestry: Ancestry,
     /// The updates that were rejected in the latest commits, which no single commit shows.
@@ -44,7 +44,7 @@ impl<'a> History<'a> {
     pub fn open(
         revisions: Sides<&'a Revision<'a>>,
         base: &Components,
-        control: &'a Control,
+        control: &Control,
     ) -> Option<Self> {
         let project = &revisions.base.project;
         let repository = GitRepository::around(project.root()?).ok()?;
@@ -57,7 +57,13 @@ impl<'a> History<'a> {
         };
         Some(History {
             revisions,
-            control,
+            control: Control {
+                today: control.today,
+                // `kyverno` takes seconds for each commit.
+                skips_programs: true,
+                keeps_suppressed: false,
+                cancellation: control.cancellation.clone(),
+            },
             repository,
             ancestry,
             updates: Vec::new(),
@@ -119,7 +125,7 @@ impl<'a> History<'a> {
             commit
                 .components
                 .snapshot
-                .graph_of(entrypoint, self.control)
+                .graph_of(entrypoint, &self.control)
         };
         let Some(graph) = self
             .graphs

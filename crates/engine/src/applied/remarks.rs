@@ -53,7 +53,16 @@ impl Remarks {
         let backlog = change.backlog;
         let holders = BTreeSet::from_iter(waiting.values().map(|it| &it.holder));
 
-        for (name, stop) in change.stops.iter().filter(|(_, it)| !it.is_suspension()) {
+        for (name, stop) in &change.stops {
+            if stop.is_suspension() {
+                if holders.contains(name)
+                    && let Some(gap) = fault_behind_suspension(backlog, name, stop)
+                {
+                    self.gaps.push((name.entrypoint.clone(), gap));
+                }
+                continue;
+            }
+
             if let Some(failed) = change.sides.head.get(name).filter(|it| has_failed(it)) {
                 let has_more =
                     |old: &Component| has_failed(old) && old.problems.len() > failed.problems.len();
@@ -245,6 +254,20 @@ impl Remarks {
             self.gaps.push((entrypoint.clone(), gap));
         }
     }
+}
+
+/// Describes an object that the base has already, and that blocks a Kustomization once it is resumed.
+fn fault_behind_suspension(backlog: &Backlog, name: &Name, stop: &Stop) -> Option<Gap> {
+    if name.key.kind.installs_chart() {
+        return None;
+    }
+
+    let earlier = &backlog.stops.base.get(name)?.rejected;
+    let object = stop.rejected.intersection(earlier).next()?;
+    let reason = format!(
+        "this change cannot arrive even after the suspension, because the API server rejects `{object}`"
+    );
+    Some(Gap::new(Weight::Blocked, &name.key, reason).with_help(REPAIR_FIRST))
 }
 
 /// Describes a change to a release that arrives, although its upgrade fails.

@@ -96,6 +96,8 @@ impl Stop {
         let identity = |id| rendered.object(id).map(|it| it.identity.clone());
         let (cause, reach) = match fault.step {
             FailedStep::Build => (Cause::Build, Reach::Nothing),
+            // If it exists at all, something unknown sets its namespace, and so that of its objects.
+            _ if component.key.namespace.is_empty() => return None,
             FailedStep::FirstApply(id) => (Cause::Rejected(identity(id)?), Reach::Nothing),
             FailedStep::Apply(id) => (
                 Cause::Rejected(identity(id)?),
@@ -255,7 +257,9 @@ fn add(stops: &mut Stops, name: Name, mut stop: Stop) -> bool {
     if is_stronger {
         std::mem::swap(current, &mut stop);
     }
-    current.rejected.append(&mut stop.rejected);
+    if stop.is_certain || !current.is_suspension() {
+        current.rejected.append(&mut stop.rejected);
+    }
     is_stronger
 }
 

@@ -252,3 +252,15 @@ fn resuming_revives_no_old_finding() {
         .review()
         .is_safe();
 }
+
+#[test]
+fn a_suspension_does_not_hide_the_fault_behind_it() {
+    let invalid = deployment("api", &["image: api:1", "imagePullPolicy: Rarely"]);
+    let mut history = siblings("");
+    history.commit(&[(MORE, &invalid)]).commit(&[SUSPEND]);
+    history
+        .commit(&[UPDATE])
+        .review()
+        .assert(Verdict::Check, false)
+        .says("even after the suspension");
+}
