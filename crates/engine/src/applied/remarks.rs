@@ -124,7 +124,8 @@ impl Remarks {
         }
 
         // One repair can release dozens of dependents, which need no line each.
-        let is_edited = !committed.base.has_same_objects(&committed.head, name);
+        let is_edited = !committed.base.has_same_objects(&committed.head, name)
+            || behind.inventory.is_none() && has_edited_descendant(backlog, name);
         let origin = name.with_key(&behind.stop.origin);
         let is_repaired = !behind.stays_stopped
             && (origin == *name
@@ -254,6 +255,14 @@ impl Remarks {
             self.gaps.push((entrypoint.clone(), gap));
         }
     }
+}
+
+/// Whether the change edits the files of a component that gets its `spec` through another.
+fn has_edited_descendant(backlog: &Backlog, name: &Name) -> bool {
+    let running = &backlog.running;
+    running
+        .names()
+        .any(|it| running.ancestors(it).contains(name) && backlog.has_new_files(it))
 }
 
 /// Describes an object that the base has already, and that blocks a Kustomization once it is resumed.

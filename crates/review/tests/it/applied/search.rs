@@ -121,3 +121,14 @@ fn a_removed_api_stops_a_component_only_since_the_upgrade() {
         .review()
         .loses_claim();
 }
+
+#[test]
+fn an_unknown_commit_of_the_parent_is_named() {
+    let store = kustomization("store", "") + "=== store/all.yaml\n" + &worker();
+    let mut history = History::new(&repository(&(web("Sometimes") + &store)));
+    history
+        .commit(&[UPDATE])
+        .review()
+        .is_safe()
+        .says("flux-system/apps is compared with the base");
+}
