@@ -28,7 +28,7 @@ pub enum Weight {
     NotVerified,
     /// The verdict is `check`, because a fault keeps the change from the cluster.
     Blocked,
-    /// A person is only told, but a change that merges by itself is not verified.
+    /// The gap is a notice, except under `--automerge`, where the verdict is `check`.
     Unattended,
     /// The gap is only named.
     Notice,

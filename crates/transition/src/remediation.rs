@@ -1,4 +1,4 @@
-//! What helm-controller does after an upgrade has failed.
+//! The remediation that helm-controller performs after a failed upgrade.
 
 use model::{Component, ObjectId};
 use rustc_hash::FxHashSet;

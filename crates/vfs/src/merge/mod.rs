@@ -22,11 +22,11 @@ use crate::{Error, Kind, Tree};
 /// The three versions of something that is merged.
 #[derive(Clone, Copy)]
 pub struct Versions<T> {
-    /// That of the merge base.
+    /// The version in the merge base.
     pub ancestor: T,
-    /// That of the change.
+    /// The version in the change.
     pub change: T,
-    /// That of the branch into which the change is merged.
+    /// The version in the branch into which the change is merged.
     pub target: T,
 }
 
