@@ -58,7 +58,7 @@ pub mod internal {
     pub use crate::deferral::Deferral;
     pub use crate::git::partial::fetch_objects;
     pub use crate::http::link::next_page;
-    pub use crate::oci_image_config::{Identity, image_description};
+    pub use crate::oci_image_config::{Identity, image_description, image_digest};
 
     /// The `User-Agent` of every request. It has the program's version, not this crate's.
     pub const USER_AGENT: &str = "fluxlint/0.3.0";

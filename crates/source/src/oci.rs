@@ -50,6 +50,17 @@ impl OciRepository {
     }
 }
 
+/// Returns the cache entry of the manifest with a tag or digest.
+fn manifest_lookup(repo: &OciRepository, reference: &str, is_digest: bool) -> Lookup {
+    let (separator, validity) = if is_digest {
+        ('@', Validity::Permanent)
+    } else {
+        (':', Validity::UntilRefresh)
+    };
+    let name = eco_format!("{}{separator}{reference}", repo.redacted());
+    Lookup::new(key("oci-manifest", &[&name]), name, validity)
+}
+
 #[derive(Deserialize)]
 struct Tags {
     #[serde(default)]
@@ -245,20 +256,34 @@ impl Fetcher {
     ) -> Result<(Manifest, Digest), Error> {
         check_reference(reference)?;
         let digest = Digest::parse(reference).filter(|_| reference.contains(':'));
-        let separator = if digest.is_some() { '@' } else { ':' };
-        let name = eco_format!("{}{separator}{reference}", repo.redacted());
-
-        let validity = match digest {
-            Some(_) => Validity::Permanent,
-            None => Validity::UntilRefresh,
-        };
-        let lookup = Lookup::new(key("oci-manifest", &[&name]), name, validity);
+        let lookup = manifest_lookup(repo, reference, digest.is_some());
         let (bytes, record) = self.content(&lookup, || {
             self.fetch_manifest(repo, reference, digest.as_ref())
         })?;
         let manifest = Manifest::read(&bytes);
         let manifest = manifest.map_err(|error| Error::answer(repo.redacted(), error))?;
         Ok((manifest, record.digest))
+    }
+
+    /// Resolves a reference by fetching its manifest, and caches that under its digest too.
+    pub(crate) fn resolve_by_fetching(
+        &self,
+        repo: &OciRepository,
+        reference: &str,
+    ) -> Result<Digest, Error> {
+        let (_, digest) = self.manifest(repo, reference)?;
+
+        // Requesting it again by digest would count as a second pull.
+        if let Some(bytes) = self.cache.blob(&digest) {
+            self.content(&manifest_lookup(repo, &digest.to_string(), true), || {
+                Ok(Fetched {
+                    bytes: bytes.to_vec(),
+                    facts: Facts::new(),
+                })
+            })?;
+        }
+
+        Ok(digest)
     }
 
     pub(crate) fn fetch_manifest(

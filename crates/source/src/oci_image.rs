@@ -8,8 +8,21 @@ use crate::cache::{Digest, Facts, key};
 use crate::fetch::{Fetched, Fetcher, Lookup, Validity};
 use crate::http::Method;
 use crate::oci::{OciRepository, check_reference};
-use crate::oci_manifest::Platform;
+use crate::oci_manifest::{Descriptor, Manifest, Platform};
 use crate::{Error, lock};
+
+/// The number of nested indexes that are fetched for one image.
+const MAX_NESTED_INDEXES: usize = 8;
+
+/// Rewords the absence of a part of an image. The image exists, even if a mirror has only some of
+/// its platforms.
+pub(crate) fn incomplete(repo: &OciRepository, error: Error) -> Error {
+    if error.is_answer() {
+        Error::answer(repo.redacted(), "the image is incomplete")
+    } else {
+        error
+    }
+}
 
 impl Fetcher {
     /// Resolves the tag or digest of an image in the repository `address` (`oci://…`).
@@ -39,7 +52,7 @@ impl Fetcher {
             {
                 Some(digest) if reply.is_success() => digest,
                 // Only the response to `GET` has the cause of a failure.
-                _ => self.manifest(repo, reference)?.1,
+                _ => self.resolve_by_fetching(repo, reference)?,
             };
             Ok(digest.to_string().into_bytes())
         })?;
@@ -62,8 +75,41 @@ impl Fetcher {
             .collect())
     }
 
+    /// Fetches a manifest, and replaces each nested index in it with the entries of that index.
+    pub(crate) fn flattened_manifest(
+        &self,
+        repo: &OciRepository,
+        digest: &str,
+    ) -> Result<Manifest, Error> {
+        let (mut root, _) = self.manifest(repo, digest)?;
+
+        let mut fetched = 0;
+        while let Some(at) = root.manifests.iter().position(Descriptor::is_index) {
+            if fetched == MAX_NESTED_INDEXES {
+                let why = format!("the image has more than {MAX_NESTED_INDEXES} nested indexes");
+                return Err(Error::answer(repo.redacted(), why));
+            }
+            fetched += 1;
+
+            let parent = root.manifests.remove(at);
+            let (mut nested, _) = self
+                .manifest(repo, &parent.digest)
+                .map_err(|error| incomplete(repo, error))?;
+            for entry in nested
+                .manifests
+                .iter_mut()
+                .filter(|it| it.platform.is_none())
+            {
+                entry.platform.clone_from(&parent.platform);
+            }
+            root.manifests.splice(at..at, nested.manifests);
+        }
+
+        Ok(root)
+    }
+
     fn fetch_platforms(&self, repo: &OciRepository, digest: &str) -> Result<Vec<Platform>, Error> {
-        let (manifest, _) = self.manifest(repo, digest)?;
+        let manifest = self.flattened_manifest(repo, digest)?;
         if let Some(config) = &manifest.config {
             let platform = serde_json::from_slice(&self.blob(repo, config)?);
             return Ok(vec![

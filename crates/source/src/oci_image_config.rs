@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use ecow::EcoString;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
@@ -12,6 +13,7 @@ use crate::fetch::{Fetcher, Validity};
 use crate::helm::check_digest;
 use crate::http::TlsFiles;
 use crate::oci::{MAX_MANIFEST, OciRepository};
+use crate::oci_image::incomplete;
 use crate::oci_manifest::Platform;
 
 /// The endings of the variables that name a directory for data.
@@ -61,12 +63,7 @@ pub fn image_description(
     reference: &str,
     identity: Identity,
 ) -> Result<Arc<[u8]>, Error> {
-    let mut repo = fetcher.oci_repository(address)?;
-    if identity == Identity::Anonymous {
-        repo.is_anonymous = true;
-        repo.access.login = None;
-        repo.access.tls = repo.access.tls.as_ref().map(TlsFiles::without_client);
-    }
+    let repo = repository(fetcher, address, identity)?;
     let digest = if reference.contains(':') {
         reference.into()
     } else {
@@ -77,21 +74,34 @@ pub fn image_description(
     })
 }
 
+/// Returns the digest of an image. That costs no pull, unless the registry omits it from `HEAD`.
+pub fn image_digest(
+    fetcher: &Fetcher,
+    address: &str,
+    reference: &str,
+    identity: Identity,
+) -> Result<EcoString, Error> {
+    fetcher.resolve_image(&repository(fetcher, address, identity)?, reference)
+}
+
+fn repository(
+    fetcher: &Fetcher,
+    address: &str,
+    identity: Identity,
+) -> Result<OciRepository, Error> {
+    let mut repo = fetcher.oci_repository(address)?;
+    if identity == Identity::Anonymous {
+        repo.is_anonymous = true;
+        repo.access.login = None;
+        repo.access.tls = repo.access.tls.as_ref().map(TlsFiles::without_client);
+    }
+    Ok(repo)
+}
+
 fn describe(fetcher: &Fetcher, repo: &OciRepository, digest: &str) -> Result<Vec<u8>, Error> {
-    let (index, _) = fetcher.manifest(repo, digest)?;
-    // The image exists, even if a mirror has only some of its platforms.
-    let image = configuration(
-        fetcher,
-        repo,
-        index.platform().map_or(digest, |it| &it.digest),
-    )
-    .map_err(|error| {
-        if error.is_answer() {
-            Error::answer(repo.redacted(), "the image is incomplete")
-        } else {
-            error
-        }
-    })?;
+    let index = fetcher.flattened_manifest(repo, digest)?;
+    let manifest = index.platform().map_or(digest, |it| &it.digest);
+    let image = configuration(fetcher, repo, manifest).map_err(|error| incomplete(repo, error))?;
 
     let listed = index.manifests.iter().filter_map(|it| it.platform.as_ref());
     let platforms = listed.chain(index.config.as_ref().map(|_| &image.platform));

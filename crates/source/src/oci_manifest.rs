@@ -48,6 +48,14 @@ pub(crate) struct Platform {
     pub variant: Option<String>,
 }
 
+impl Descriptor {
+    /// Whether it refers to an index.
+    pub fn is_index(&self) -> bool {
+        self.media_type.ends_with(".image.index.v1+json")
+            || self.media_type.ends_with(".manifest.list.v2+json")
+    }
+}
+
 impl Platform {
     /// Returns `os/architecture[/variant]`, or `None` for an attestation or another artifact.
     pub fn name(&self) -> Option<String> {

@@ -92,6 +92,9 @@ pub enum ImageLookup {
     Found(ImageDescription),
     /// Its registry does not have it, with that answer.
     Missing(EcoString),
+    /// Its registry denies anonymous access to it, but not to the image in another repository that
+    /// it replaces. It was not checked, for this reason.
+    Denied(EcoString),
     /// It was not checked, for this reason.
     Unchecked(EcoString),
 }
@@ -99,6 +102,9 @@ pub enum ImageLookup {
 /// The parts of an image's configuration on which a pod can depend.
 #[derive(Clone, Debug)]
 pub struct ImageDescription {
+    /// Whether the registry resolves the tag to the pinned digest. That is requested only for a new
+    /// tag that keeps the old digest, and is not stored.
+    pub is_tag_confirmed: bool,
     /// Each `os/architecture[/variant]`.
     pub platforms: Vec<EcoString>,
     /// The user without the group; `0` for root.
@@ -151,6 +157,7 @@ impl ImageDescription {
             .into_iter()
             .flat_map(Node::entries);
         Some(ImageDescription {
+            is_tag_confirmed: false,
             platforms: list("platforms").cloned().collect(),
             user: text("user")
                 .split(':')
@@ -175,7 +182,7 @@ impl Updates {
     pub fn description(&self, image: &str) -> Option<&ImageDescription> {
         match self.lookups.get(image)? {
             ImageLookup::Found(description) => Some(description),
-            ImageLookup::Missing(_) | ImageLookup::Unchecked(_) => None,
+            ImageLookup::Missing(_) | ImageLookup::Denied(_) | ImageLookup::Unchecked(_) => None,
         }
     }
 
@@ -184,15 +191,20 @@ impl Updates {
     pub fn absence(&self, update: &ImageUpdate) -> Option<&EcoString> {
         let missing = |image: &EcoString| match self.lookups.get(image)? {
             ImageLookup::Missing(answer) => Some(answer),
-            ImageLookup::Found(_) | ImageLookup::Unchecked(_) => None,
+            ImageLookup::Found(_) | ImageLookup::Denied(_) | ImageLookup::Unchecked(_) => None,
         };
         missing(&update.new).filter(|_| update.old.as_ref().and_then(missing).is_none())
+    }
+
+    /// Whether a registry denies access to a new image, although it serves the old one to anyone.
+    pub fn is_denied(&self, update: &ImageUpdate) -> bool {
+        matches!(self.lookups.get(&update.new), Some(ImageLookup::Denied(_)))
     }
 
     /// Returns why a new image was not compared with the old one, although that was tried.
     pub fn unchecked(&self, update: &ImageUpdate) -> Option<&str> {
         match self.lookups.get(&update.new)? {
-            ImageLookup::Unchecked(reason) => Some(reason),
+            ImageLookup::Denied(reason) | ImageLookup::Unchecked(reason) => Some(reason),
             ImageLookup::Missing(_) => self
                 .absence(update)
                 .is_none()

@@ -5,20 +5,64 @@ use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
 use flux::Mirror;
+use kubeapi::internal::image::ImageParts;
 use model::ImageRef;
 use model::internal::{UNKNOWN_HASH, matches_image};
 use rayon::prelude::*;
-use source::internal::{Identity, image_description};
+use source::internal::{Identity, image_description, image_digest};
 use source::{Fetcher, UrlRewrites};
-use transition::internal::{ImageDescription, ImageLookup, Sides, Updates};
+use transition::internal::{ImageDescription, ImageLookup, ImageUpdate, Sides, Updates};
 
 use super::images::all_images;
 use crate::comparison::Revision;
 use crate::render::network;
 use crate::{Comparison, Error, Project, RenderOptions, Snapshot, pool};
 
-/// The number of images that one review requests.
-const MAX_REQUESTED: usize = 100;
+/// The number of images that one review pulls from one registry.
+const MAX_PULLED: usize = 100;
+
+/// The number of images that one review requests from all registries, with or without a pull.
+const MAX_REQUESTED: usize = 1000;
+
+/// What may be requested for an image that no mirror has.
+enum Allowance {
+    /// Its manifests and its configuration.
+    Pull,
+    /// Only whether it exists, which registries do not count as a pull.
+    Existence,
+    /// Nothing, for this reason.
+    Refused(EcoString),
+}
+
+/// The images that a review has decided to request.
+#[derive(Default)]
+struct Budget {
+    requested: usize,
+    pulled_by_registry: BTreeMap<String, usize>,
+}
+
+impl Budget {
+    /// Counts an image against the limits.
+    fn spend(&mut self, image: &ImageRef) -> Allowance {
+        if self.requested == MAX_REQUESTED {
+            return Allowance::Refused(eco_format!(
+                "a review requests at most {MAX_REQUESTED} images"
+            ));
+        }
+        self.requested += 1;
+
+        let pulled = self
+            .pulled_by_registry
+            .entry(host(image).into())
+            .or_default();
+        if *pulled == MAX_PULLED {
+            return Allowance::Existence;
+        }
+        *pulled += 1;
+
+        Allowance::Pull
+    }
+}
 
 /// Looks up the old and new images of all entrypoints.
 pub(super) fn look_up(
@@ -29,7 +73,8 @@ pub(super) fn look_up(
     // In the order of the updates, an old image and its successor reach the limit together.
     let mut seen = BTreeSet::new();
     let mut images = Vec::new();
-    for update in all.iter().flat_map(|updates| &updates.images) {
+    let updates = Vec::from_iter(all.iter().flat_map(|updates| &updates.images));
+    for update in &updates {
         let both = update.old.iter().chain([&update.new]);
         images.extend(both.filter(|image| seen.insert(*image)));
     }
@@ -38,20 +83,44 @@ pub(super) fn look_up(
     }
 
     let registries = Registries::of_change(revisions)?;
-    let lookups = images.par_iter().enumerate().map(|(index, &image)| {
-        let refusal = refusal(comparison, revisions, image, index);
-        (image.clone(), registries.look_up(image, refusal))
+    let mut budget = Budget::default();
+    let mut allowances = BTreeMap::new();
+    for image in images {
+        let allowance = match (refusal(comparison, revisions, image), parse_name(image)) {
+            (Some(reason), _) => Allowance::Refused(reason),
+            (None, Ok(name)) if registries.mirrored(&name).is_none() => budget.spend(&name),
+            (None, Ok(_)) => Allowance::Existence,
+            (None, Err(failure)) => Allowance::Refused(failure.reason),
+        };
+        allowances.insert(image, allowance);
+    }
+
+    let lookups = allowances.par_iter().map(|(&image, allowance)| {
+        let may_request =
+            |image: &EcoString| !matches!(allowances.get(image), Some(Allowance::Refused(_)));
+        let mut replaced = replaced_by(&updates, image);
+        replaced.retain(|old| may_request(old) && may_request(image));
+
+        (
+            image.clone(),
+            registries.look_up(image, allowance, &replaced),
+        )
     });
 
     Ok(pool::install(|| lookups.collect()))
 }
 
-/// Returns the reason not to request an image, which is at `index` among those of the change.
+/// Returns the images that `image` replaces.
+fn replaced_by<'a>(updates: &[&'a ImageUpdate], image: &str) -> BTreeSet<&'a EcoString> {
+    let own = updates.iter().filter(|update| update.new == image);
+    own.filter_map(|update| update.old.as_ref()).collect()
+}
+
+/// Returns the reason not to request an image.
 fn refusal(
     comparison: &Comparison,
     revisions: &Sides<Revision<'_>>,
     image: &str,
-    index: usize,
 ) -> Option<EcoString> {
     if !revisions.head.options.is_review {
         return Some("only `review` requests images".into());
@@ -67,23 +136,33 @@ fn refusal(
     if comparison.redact(image) != image {
         return Some("the name has a secret value".into());
     }
-    if index >= MAX_REQUESTED {
-        return Some(eco_format!(
-            "a review requests at most {MAX_REQUESTED} images"
-        ));
-    }
 
     None
 }
 
-fn parse(bytes: &[u8]) -> ImageLookup {
-    let text = config::decode_text(bytes).unwrap_or_default();
-    let document = yaml::manifest_to_json(&text, yaml::FileId::NONE, false).ok();
+fn parse_description(bytes: &[u8]) -> Option<ImageDescription> {
+    let text = config::decode_text(bytes).ok()?;
+    let document = yaml::manifest_to_json(&text, yaml::FileId::NONE, false).ok()?;
+    ImageDescription::read(&document)
+}
 
-    match document.as_ref().and_then(ImageDescription::read) {
-        Some(description) => ImageLookup::Found(description),
-        None => ImageLookup::Unchecked("its description is malformed, or not of version 1".into()),
+fn parse_name(image: &str) -> Result<ImageRef, Failure> {
+    let is_known = link::is_literal(image) && !image.contains(UNKNOWN_HASH);
+    match ImageRef::parse(image) {
+        Some(name) if is_known => Ok(name),
+        _ => Err(Failure::unchecked(
+            "the name is invalid or has an unknown value",
+        )),
     }
+}
+
+fn host(name: &ImageRef) -> &str {
+    name.url.split('/').nth(2).unwrap_or_default()
+}
+
+/// Returns the address of an image's description in a mirror.
+fn address(name: &ImageRef) -> EcoString {
+    eco_format!("{}/{}.json", name.url, name.reference.replace(":", "-"))
 }
 
 /// The address of an image's description in a mirror, and that description.
@@ -108,7 +187,7 @@ pub fn describe_images(
     images.retain(|image| !snapshot.redactor().contains_secret(image) && link::is_literal(image));
 
     let descriptions = images.par_iter().map(|image| {
-        let described = registries.describe(image, None);
+        let described = registries.describe(image, &Allowance::Pull);
         described.map_err(|failure| format!("image {image}: {}", failure.reason))
     });
     Ok(pool::install(|| descriptions.collect()))
@@ -153,34 +232,81 @@ impl<'a> Registries<'a> {
         Ok(registries)
     }
 
-    fn look_up(&self, image: &str, refusal: Option<EcoString>) -> ImageLookup {
-        match self.describe(image, refusal) {
-            Ok((_, bytes)) => parse(&bytes),
-            Err(failure) if failure.is_missing => ImageLookup::Missing(failure.reason),
-            Err(failure) => ImageLookup::Unchecked(failure.reason),
-        }
-    }
-
-    /// Reads a description from a mirror, or else requests it unless there is a `refusal`.
-    fn describe(&self, image: &str, refusal: Option<EcoString>) -> Result<Described, Failure> {
-        let is_known = link::is_literal(image) && !image.contains(UNKNOWN_HASH);
-        let ImageRef { url, reference, .. } = match ImageRef::parse(image) {
-            Some(parsed) if is_known => parsed,
-            _ => {
-                return Err(Failure::unchecked(
-                    "the name is invalid or has an unknown value",
-                ));
+    /// Looks up an image, which replaces the images in `replaced`.
+    fn look_up(
+        &self,
+        image: &str,
+        allowance: &Allowance,
+        replaced: &BTreeSet<&EcoString>,
+    ) -> ImageLookup {
+        let bytes = match self.describe(image, allowance) {
+            Ok((_, bytes)) => bytes,
+            Err(Failure { reason, cause }) => {
+                return match cause {
+                    Cause::Missing => ImageLookup::Missing(reason),
+                    Cause::LoginRequired
+                        if replaced
+                            .iter()
+                            .any(|old| self.is_public_sibling(old, image)) =>
+                    {
+                        ImageLookup::Denied(reason)
+                    }
+                    Cause::LoginRequired | Cause::Other => ImageLookup::Unchecked(reason),
+                };
             }
         };
 
-        let address = eco_format!("{url}/{}.json", reference.replace(":", "-"));
-        if let Some(bytes) = self.mirrors.iter().find_map(|mirror| mirror.file(&address)) {
-            return Ok((address, bytes));
+        let Some(mut description) = parse_description(&bytes) else {
+            return ImageLookup::Unchecked(
+                "its description is malformed, or not of version 1".into(),
+            );
+        };
+
+        let digest = ImageParts::new(image).digest;
+        if replaced
+            .iter()
+            .any(|old| ImageParts::new(old).digest == digest)
+        {
+            description.is_tag_confirmed = self.tag_has_digest(image);
         }
 
-        if let Some(reason) = refusal {
-            return Err(Failure::unchecked(reason));
+        ImageLookup::Found(description)
+    }
+
+    fn mirrored(&self, name: &ImageRef) -> Option<Arc<[u8]>> {
+        let address = address(name);
+        self.mirrors.iter().find_map(|mirror| mirror.file(&address))
+    }
+
+    /// Reads a description from a mirror, or else requests what is allowed.
+    fn describe(&self, image: &str, allowance: &Allowance) -> Result<Described, Failure> {
+        let name = parse_name(image)?;
+        if let Some(bytes) = self.mirrored(&name) {
+            return Ok((address(&name), bytes));
         }
+
+        match allowance {
+            Allowance::Pull => Ok((
+                address(&name),
+                self.request(image, &name, image_description)?,
+            )),
+            Allowance::Existence => {
+                self.request(image, &name, image_digest)?;
+                Err(Failure::unchecked(eco_format!(
+                    "it exists, but a review pulls at most {MAX_PULLED} images from one registry"
+                )))
+            }
+            Allowance::Refused(reason) => Err(Failure::unchecked(reason.clone())),
+        }
+    }
+
+    /// Requests `name` with the identity that the settings select for `image`.
+    fn request<T>(
+        &self,
+        image: &str,
+        name: &ImageRef,
+        send: impl Fn(&Fetcher, &str, &str, Identity) -> Result<T, source::Error>,
+    ) -> Result<T, Failure> {
         let Some(fetcher) = &self.fetcher else {
             return Err(Failure::unchecked("there is no cache directory"));
         };
@@ -190,10 +316,41 @@ impl<'a> Registries<'a> {
         } else {
             Identity::Anonymous
         };
-        match image_description(fetcher, &self.rewrites.rewrite(&url), &reference, identity) {
-            Ok(bytes) => Ok((address, bytes)),
-            Err(error) => Err(self.classify_failure(&error, image, &url)),
-        }
+        send(
+            fetcher,
+            &self.rewrites.rewrite(&name.url),
+            &name.reference,
+            identity,
+        )
+        .map_err(|error| self.classify_failure(&error, image, name))
+    }
+
+    /// Whether anyone can pull `old` from another repository of the registry of `new`.
+    fn is_public_sibling(&self, old: &str, new: &str) -> bool {
+        let (Ok(old_name), Ok(new_name)) = (parse_name(old), parse_name(new)) else {
+            return false;
+        };
+
+        // Nodes often have credentials of their own for another registry, such as their cloud's.
+        let is_sibling = host(&old_name) == host(&new_name) && old_name.url != new_name.url;
+        // The nodes do not ask a registry that only fluxlint's settings name.
+        let is_rewritten = *self.rewrites.rewrite(&new_name.url) != *new_name.url;
+        // If `new` was allowed a login and sent none, the machine has none for this registry.
+        let is_anonymous = !self.uses_credentials(old) || self.uses_credentials(new);
+
+        is_sibling
+            && !is_rewritten
+            && is_anonymous
+            && self.request(old, &old_name, image_digest).is_ok()
+    }
+
+    /// Whether the registry resolves the tag of an image to its pinned digest.
+    fn tag_has_digest(&self, image: &str) -> bool {
+        let Some((tagged, pinned)) = image.split_once('@') else {
+            return false;
+        };
+        let resolved = parse_name(tagged).and_then(|name| self.request(image, &name, image_digest));
+        resolved.is_ok_and(|digest| digest == pinned)
     }
 
     fn uses_credentials(&self, image: &str) -> bool {
@@ -205,42 +362,50 @@ impl<'a> Registries<'a> {
         })
     }
 
-    fn classify_failure(&self, error: &source::Error, image: &str, url: &str) -> Failure {
+    fn classify_failure(&self, error: &source::Error, image: &str, name: &ImageRef) -> Failure {
         // The image may have been pushed since a cached answer.
         if self.is_offline {
             return Failure::unchecked("offline");
         }
 
-        // The registry has responded that the image or its repository does not exist.
-        if error.is_answer() {
-            return Failure {
-                reason: eco_format!("{error}"),
-                is_missing: true,
-            };
-        }
+        let cause = match error {
+            source::Error::Unauthorized { sent: None, .. } => Cause::LoginRequired,
+            _ if error.is_answer() => Cause::Missing,
+            _ => Cause::Other,
+        };
+        let reason = if cause == Cause::LoginRequired && !self.uses_credentials(image) {
+            eco_format!(
+                "{} requires a login, which only `images.verify` uses",
+                host(name)
+            )
+        } else {
+            eco_format!("{error}")
+        };
 
-        if matches!(error, source::Error::Unauthorized { .. }) && !self.uses_credentials(image) {
-            let host = url.split('/').nth(2).unwrap_or_default();
-            let reason = eco_format!("{host} requires a login, which only `images.verify` uses");
-            return Failure::unchecked(reason);
-        }
-
-        Failure::unchecked(eco_format!("{error}"))
+        Failure { reason, cause }
     }
 }
 
 /// The reason why there is no description of an image.
 struct Failure {
     reason: EcoString,
-    /// Whether the registry has answered that the image does not exist.
-    is_missing: bool,
+    cause: Cause,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Cause {
+    /// The registry has responded that the image or its repository does not exist.
+    Missing,
+    /// The registry has denied an anonymous request.
+    LoginRequired,
+    Other,
 }
 
 impl Failure {
     fn unchecked(reason: impl Into<EcoString>) -> Self {
         Failure {
             reason: reason.into(),
-            is_missing: false,
+            cause: Cause::Other,
         }
     }
 }

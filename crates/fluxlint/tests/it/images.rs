@@ -1,5 +1,6 @@
 //! Image verification and attached contracts, with registries on loopback.
 
+mod pulls;
 mod review;
 
 use std::collections::BTreeMap;

@@ -420,9 +420,7 @@ impl Client {
         host.run(Call::new(&name, trust, &stop), &|limits| {
             let reply = self.send_once(method, request, handling.verification, at, limits)?;
             match Failure::of_reply(&reply) {
-                Some(failure) if failure.fault == Fault::Limited && (handling.can_log_in)() => {
-                    Ok(reply)
-                }
+                Some(_) if reply.status == 429 && (handling.can_log_in)() => Ok(reply),
                 Some(failure) => Err(failure),
                 None => Ok(reply),
             }

@@ -5,6 +5,9 @@ use std::time::{Duration, SystemTime};
 use super::Reply;
 use crate::Error;
 
+/// The longest window of a rate limit that is worth waiting for.
+const LONGEST_BURST_WINDOW: Duration = Duration::from_secs(60);
+
 /// A failed attempt.
 #[derive(Debug)]
 pub(crate) struct Failure {
@@ -58,6 +61,10 @@ impl Failure {
             },
         };
 
+        if is_quota_exhausted(reply) {
+            return Some(Failure::new(Fault::Final, error));
+        }
+
         Some(Failure {
             retry_after,
             ..Failure::from(error)
@@ -82,6 +89,23 @@ impl From<Error> for Failure {
 /// Whether go-containerregistry or Helm's registry client retries a status.
 pub(crate) fn is_retryable(status: u16) -> bool {
     matches!(status, 408 | 429 | 499..=599)
+}
+
+/// Whether a response reports a quota that lasts longer than any retry, unlike a limit on bursts.
+fn is_quota_exhausted(reply: &Reply) -> bool {
+    if reply.status != 429 {
+        return false;
+    }
+
+    // Docker Hub sends the remaining pulls, and the window in seconds: `0;w=21600`.
+    let remaining = reply.header("ratelimit-remaining").unwrap_or_default();
+    let window = remaining
+        .strip_prefix("0;w=")
+        .and_then(|it| it.parse().ok());
+
+    // A proxy may pass on only its message.
+    window.is_some_and(|seconds| Duration::from_secs(seconds) > LONGEST_BURST_WINDOW)
+        || String::from_utf8_lossy(&reply.body).contains("pull rate limit")
 }
 
 /// Parses a `Retry-After` value, either seconds or a date.

@@ -1,8 +1,9 @@
 //! FL-X004: a registry does not have an image, or not for a platform.
 
 use ecow::{EcoString, eco_format};
-use link::Linked;
+use link::{Deployed, Linked};
 use model::{Container, ImageStatus, Object};
+use transition::internal::ImageUpdate;
 use yaml::Node;
 
 use crate::advice::premise::Premise;
@@ -130,6 +131,10 @@ fn check_updates(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .iter()
         .filter(|it| !linked.world.images.contains_key(&it.new))
     {
+        if updates.is_denied(update) {
+            check_denied(linked, update, sink);
+        }
+
         let Some((answer, object)) = updates.absence(update).zip(linked.deployed(update.object))
         else {
             continue;
@@ -162,4 +167,63 @@ fn check_updates(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         .help("correct the reference, or push the image")
         .done();
     }
+}
+
+/// Reports an image that needs a login which its pod lacks. GHCR and Docker Hub also deny access to
+/// a repository that does not exist.
+fn check_denied(linked: &Linked<'_>, update: &ImageUpdate, sink: &mut Sink<'_>) {
+    let Some(object) = linked.deployed(update.object) else {
+        return;
+    };
+    if may_have_pull_secret(linked, object) {
+        return;
+    }
+
+    let message = message!(
+        "image `{}` of {} does not exist or is private",
+        update.new,
+        phrases::object(object.identity())
+    );
+    sink.report_image(object, update, message)
+        .key(&update.new)
+        .severity(Severity::Warning)
+        .detail("the registry serves the old image to anyone, but denies access to this one")
+        .detail("the pod has no pull secret, so it fails with \"ImagePullBackOff\" unless its node has credentials")
+        .help("correct the image's path, or add `imagePullSecrets`")
+        .done();
+}
+
+fn may_have_pull_secret(linked: &Linked<'_>, workload: Deployed<'_>) -> bool {
+    // An operator can add one to the pods of a custom resource.
+    let Some(pod) = workload.pod_spec() else {
+        return true;
+    };
+    if has_pull_secrets(pod) {
+        return true;
+    }
+
+    // A pod without any inherits those of its ServiceAccount.
+    let account = catalog::pods::service_account(pod);
+    let name = account
+        .as_ref()
+        .map_or("default", |(name, _)| name.as_str());
+    let account = linked
+        .objects_of_kind("", "ServiceAccount")
+        .find(|account| {
+            account.cluster() == workload.cluster()
+                && account.namespace() == workload.namespace()
+                && account.identity().name == name
+        });
+
+    match account {
+        Some(account) => has_pull_secrets(&account.object.node),
+        None => name != "default",
+    }
+}
+
+/// Whether `imagePullSecrets` has an entry or an unknown value.
+fn has_pull_secrets(owner: &Node) -> bool {
+    owner
+        .get("imagePullSecrets")
+        .is_some_and(|list| !list.items().is_empty() || list.as_str().is_some())
 }

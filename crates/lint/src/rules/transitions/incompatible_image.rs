@@ -1,6 +1,7 @@
 //! FL-D032: a new image lacks something on which its pod depends.
 
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::image::ImageParts;
 use kubeapi::internal::workload::{Mount, absolute, below};
 use link::Linked;
 use link::internal::LinkedContainer;
@@ -52,7 +53,10 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         let Some(object) = change.head.deployed(update.object) else {
             continue;
         };
-        for mismatch in mismatches(change, updates, update, &object.object.node) {
+        let mut found = mismatches(change, updates, update, &object.object.node);
+        found.extend(stale_digest(updates, update));
+
+        for mismatch in found {
             let name = phrases::object(object.identity());
             let message = message!("the new image of {name} {}", mismatch.problem);
             sink.report_image(object, update, message)
@@ -64,6 +68,39 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
                 .done();
         }
     }
+}
+
+/// Finds a new tag that is pinned to the digest of the old one.
+fn stale_digest(updates: &Updates, update: &ImageUpdate) -> Option<Mismatch> {
+    let old = ImageParts::new(update.old.as_ref()?);
+    let new = ImageParts::new(&update.new);
+    let (old_tag, new_tag) = old.tag.zip(new.tag)?;
+    if old.digest? != new.digest? || old_tag == new_tag {
+        return None;
+    }
+
+    // One image can have several tags, such as `latest`, `1.2` and `1.2.3`. All but the last may
+    // have moved on since, so the registry's answer can only refute a suspicion.
+    let is_other_version = release_numbers(old_tag)
+        .zip(release_numbers(new_tag))
+        .any(|(old, new)| old != new);
+    let is_confirmed = updates
+        .description(&update.new)
+        .is_some_and(|image| image.is_tag_confirmed);
+
+    (is_other_version && !is_confirmed).then(|| Mismatch {
+        key: "digest",
+        severity: Severity::Warning,
+        problem: eco_format!("keeps the digest of `{old_tag}`"),
+        note: "the container runtime pulls by digest and ignores the tag, so the old version keeps running",
+        help: eco_format!("replace the digest with that of `{new_tag}`"),
+    })
+}
+
+/// Returns the numbers in a tag.
+fn release_numbers(tag: &str) -> impl Iterator<Item = &str> {
+    tag.split(|c: char| !c.is_ascii_digit())
+        .filter(|number| !number.is_empty())
 }
 
 /// Compares a new image with its old one, and with the `manifest` that runs it.
