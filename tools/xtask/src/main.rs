@@ -1,6 +1,7 @@
 //! `cargo xtask COMMAND`: generates tables, checks compatibility and starts the other tools.
 
 mod compat;
+mod flux_flags;
 mod helm_data;
 mod kubeapi;
 mod operators;
@@ -18,6 +19,7 @@ const USAGE: &str = include_str!("usage.txt");
 
 const SUBCOMMANDS: &[Subcommand] = &[
     ("compat", compat::run),
+    ("flux-flags", flux_flags::run),
     ("helm-data", helm_data::run),
     ("kubeapi", write_kubeapi),
     ("schemas", schemas::run),
