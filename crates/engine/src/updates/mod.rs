@@ -2,6 +2,7 @@
 
 mod charts;
 mod images;
+mod markdown;
 mod notes;
 mod registries;
 

@@ -4,6 +4,8 @@ use catalog::internal::version_numbers;
 use ecow::EcoString;
 use transition::internal::ChartNote;
 
+use super::markdown::{Section, sections};
+
 /// The number of notes of one file or annotation.
 const MAX_NOTES: usize = 50;
 
@@ -41,18 +43,11 @@ impl VersionRange<'_> {
     }
 }
 
-/// A heading with the lines up to the next one, without code blocks.
-struct Section<'a> {
-    level: usize,
-    title: &'a str,
-    lines: Vec<&'a str>,
-}
-
 /// Returns the sections of a Markdown file that concern an update.
 pub fn upgrade_notes(file: &str, text: &str, range: VersionRange<'_>) -> Vec<ChartNote> {
     let sections = sections(text);
     let mut found = Vec::new();
-    let mut ancestors: Vec<&Section<'_>> = Vec::new();
+    let mut ancestors: Vec<&Section> = Vec::new();
 
     let mut rest = sections.as_slice();
     while let [section, following @ ..] = rest
@@ -60,7 +55,14 @@ pub fn upgrade_notes(file: &str, text: &str, range: VersionRange<'_>) -> Vec<Cha
     {
         ancestors.retain(|outer| outer.level < section.level);
         ancestors.push(section);
-        if !is_crossed(section.title, range) {
+        let is_guide =
+            is_about_upgrades(file) || ancestors.iter().any(|it| is_about_upgrades(&it.title));
+
+        if !is_crossed(&section.title, range) {
+            // Below the heading of another version, the numbers are those of dependencies.
+            if ancestors.iter().all(|it| versions_in(&it.title).is_empty()) {
+                found.extend(labelled_notes(file, section, is_guide, range));
+            }
             rest = following;
             continue;
         }
@@ -72,70 +74,66 @@ pub fn upgrade_notes(file: &str, text: &str, range: VersionRange<'_>) -> Vec<Cha
         let (own, after) = rest.split_at(1 + subsections.count());
         rest = after;
 
-        let is_guide =
-            is_about_upgrades(file) || ancestors.iter().any(|it| is_about_upgrades(it.title));
         if let Some(line) = excerpt(file, own, is_guide) {
-            let heading = plain(&format!("{file}:{}", section.title));
+            let heading = plain(&format!("{file}: {}", section.title));
             found.push(ChartNote::Upgrade(heading, plain(line)));
         }
     }
 
+    found.truncate(MAX_NOTES);
+    found
+}
+
+/// Returns the items, rows and paragraphs of a section that name a crossed version themselves.
+fn labelled_notes(
+    file: &str,
+    section: &Section,
+    is_guide: bool,
+    range: VersionRange<'_>,
+) -> Vec<ChartNote> {
+    let mut found = Vec::new();
+    for block in &section.blocks {
+        let Some(label) = block.labels.iter().find(|label| is_crossed(label, range)) else {
+            continue;
+        };
+
+        let needs_attention = is_guide
+            || is_breaking(&block.text)
+            || is_about_upgrades(&block.table_head)
+            || !block.is_row() && is_about_upgrades(label);
+        if needs_attention {
+            let heading = plain(&format!("{file}: {label}"));
+            found.push(ChartNote::Upgrade(heading, plain(&block.text)));
+        }
+    }
     found
 }
 
 /// Returns the line to quote from a section and its subsections, if they need attention.
-fn excerpt<'a>(file: &str, sections: &[Section<'a>], is_guide: bool) -> Option<&'a str> {
+fn excerpt<'a>(file: &str, sections: &'a [Section], is_guide: bool) -> Option<&'a str> {
     // In a guide to upgrades, even a heading without text counts.
     if is_guide {
-        let first = sections.iter().find_map(|section| section.lines.first());
-        return Some(first.copied().unwrap_or_default());
+        let first = sections
+            .iter()
+            .find_map(|section| section.sentences().next());
+        return Some(first.map_or("", |block| &block.text));
     }
 
     // A changelog lists all versions, and a README explains those that need attention.
     let is_explanation = file == "README.md" && sections.len() == 1;
     for section in sections {
-        for line in &section.lines {
-            let is_prose = is_explanation && line.starts_with(char::is_alphabetic);
-            if is_prose || is_about_upgrades(section.title) || is_breaking(line) {
-                return Some(line);
+        if section.blocks.is_empty() && is_breaking(&section.title) {
+            return Some(&section.title);
+        }
+        for block in section.sentences() {
+            let is_prose = is_explanation && block.is_paragraph;
+            if is_prose || is_about_upgrades(&section.title) || is_breaking(&block.text) {
+                return Some(&block.text);
             }
         }
     }
 
     None
-}
-
-fn sections(text: &str) -> Vec<Section<'_>> {
-    let mut found: Vec<Section<'_>> = Vec::new();
-    let mut is_code = false;
-
-    for line in text.trim_start_matches('\u{feff}').lines().map(str::trim) {
-        if line.starts_with("```") || line.starts_with("~~~") {
-            is_code = !is_code;
-            continue;
-        }
-        if is_code {
-            continue;
-        }
-
-        let title = line.trim_start_matches('#');
-        if title.starts_with(' ') {
-            found.push(Section {
-                level: line.len() - title.len(),
-                title,
-                lines: Vec::new(),
-            });
-            continue;
-        }
-
-        // A single word, HTML or the row of a table makes no useful excerpt.
-        let is_text = line.contains(' ') && !line.starts_with(['<', '|']);
-        if is_text && let Some(section) = found.last_mut() {
-            section.lines.push(line);
-        }
-    }
-
-    found
 }
 
 fn contains_any(text: &str, words: &[&str]) -> bool {
@@ -160,12 +158,7 @@ fn is_breaking(line: &str) -> bool {
 /// Whether a heading such as `To 2.0.0`, `From 1.x to 2.x` or `Upgrading from 1.4` applies to an update.
 fn is_crossed(title: &str, range: VersionRange<'_>) -> bool {
     let title = plain(title).to_lowercase();
-    let words = title.split(|c: char| !c.is_ascii_alphanumeric() && c != '.');
-    let versions = Vec::from_iter(
-        words
-            .filter(|word| is_version(word))
-            .filter_map(version_numbers),
-    );
+    let versions = versions_in(&title);
 
     // Of a step, only the target counts. It comes first in `To v2 from v1`.
     if contains_any(&title, &[" to ", "->", "=>", "→"]) {
@@ -190,6 +183,14 @@ fn is_crossed(title: &str, range: VersionRange<'_>) -> bool {
     }
 
     versions.iter().any(|version| range.leaves(version))
+}
+
+fn versions_in(title: &str) -> Vec<Vec<u64>> {
+    let words = title.split(|c: char| !c.is_ascii_alphanumeric() && c != '.');
+    words
+        .filter(|word| is_version(word))
+        .filter_map(version_numbers)
+        .collect()
 }
 
 /// Whether a word is like `v2` or `1.4`, and unlike the `2.` of a numbered heading.
