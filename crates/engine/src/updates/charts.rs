@@ -5,6 +5,7 @@ use std::sync::Arc;
 use catalog::internal::version_numbers;
 use flux::Mirror;
 use flux::internal::{Probe, Published};
+use model::ComponentId;
 use rayon::prelude::*;
 use transition::internal::{ChartNote, ChartUpdate};
 use transition::{Compared, ComponentPair};
@@ -22,17 +23,18 @@ pub(super) fn updates(
 ) -> Vec<ChartUpdate> {
     let pairs = compared.transition.components.par_iter();
     pairs
-        .filter_map(|pair| update(comparison, compared, pair, mirrors))
+        .filter_map(|pair| of_release(comparison, compared, pair, mirrors))
+        .flatten()
         .collect()
 }
 
-/// Returns the update of a release whose chart gets another version.
-fn update(
+/// Returns the new versions of a release's chart and subcharts.
+fn of_release(
     comparison: &Comparison,
     compared: Compared<'_>,
     pair: &ComponentPair,
     mirrors: &[Arc<dyn Mirror>],
-) -> Option<ChartUpdate> {
+) -> Option<Vec<ChartUpdate>> {
     let base = comparison.base().probe(compared.base, pair.base?)?;
     let head = comparison.head().probe(compared.head, pair.head?)?;
     if head.has_chart_of(&base) {
@@ -40,26 +42,66 @@ fn update(
     }
 
     let (old, new) = (base.published()?, head.published()?);
-    if old.version == new.version {
-        return None;
+    let release = pair.head?;
+
+    let mut found = Vec::new();
+    if old.version != new.version {
+        found.push(ChartUpdate {
+            release,
+            name: new.name.clone(),
+            versions: [old.version.clone(), new.version.clone()],
+            notes: notes_between(&old, &new, |range| in_between(&head, mirrors, range)),
+            defaults: head.changed_defaults(&base).unwrap_or_default(),
+        });
     }
 
-    let notes = notes_between(&old, &new, &head, mirrors);
-    Some(ChartUpdate {
-        release: pair.head?,
-        name: new.name,
-        versions: [old.version, new.version],
-        notes,
-        defaults: head.changed_defaults(&base).unwrap_or_default(),
-    })
+    add_subcharts(&old, &new, compared, release, &mut found);
+    Some(found)
+}
+
+/// Adds the new versions of the subcharts that render an object. Any other is disabled, or a library.
+fn add_subcharts(
+    old_parent: &Published,
+    new_parent: &Published,
+    compared: Compared<'_>,
+    release: ComponentId,
+    found: &mut Vec<ChartUpdate>,
+) {
+    let objects = compared.head.components[release.index()].objects();
+    let renders = |name: &String| {
+        let directory = format!("charts/{name}/");
+        let mut templates = objects.iter().filter_map(|object| object.template.as_ref());
+        templates.any(|template| template.path.contains(&directory))
+    };
+
+    for (names, new) in &new_parent.subcharts {
+        let mut earlier = old_parent.subcharts.iter().map(|(_, old)| old);
+        let Some(old) = earlier.find(|old| old.name == new.name) else {
+            continue;
+        };
+        if !names.iter().any(renders) {
+            continue;
+        }
+
+        if old.version != new.version {
+            found.push(ChartUpdate {
+                release,
+                name: new.name.clone(),
+                versions: [old.version.clone(), new.version.clone()],
+                // Flux does not contact the repository of a packaged subchart, so neither does this.
+                notes: notes_between(old, new, |_| Vec::new()),
+                defaults: Vec::new(),
+            });
+        }
+        add_subcharts(old, new, compared, release, found);
+    }
 }
 
 /// Returns what the publisher of a chart states about the step from one version to another.
 fn notes_between(
     old: &Published,
     new: &Published,
-    chart: &Probe<'_>,
-    mirrors: &[Arc<dyn Mirror>],
+    fetch_in_between: impl FnOnce(VersionRange<'_>) -> Vec<ChartNote>,
 ) -> Vec<ChartNote> {
     let mut found = Vec::new();
     if new.is_deprecated && !old.is_deprecated {
@@ -87,7 +129,7 @@ fn notes_between(
     let known = notes::changes(&old.changes);
     let mut changes = notes::changes(&new.changes);
     if old.changes != new.changes {
-        changes.extend(in_between(chart, mirrors, range));
+        changes.extend(fetch_in_between(range));
     }
     for note in changes {
         if !known.contains(&note) && !found.contains(&note) {

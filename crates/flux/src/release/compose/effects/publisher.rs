@@ -28,33 +28,62 @@ pub struct Published {
     pub changes: String,
     /// The path and text of each Markdown file.
     pub documents: Vec<(String, String)>,
+    /// The statements of its subcharts, under each name that the paths of their templates can have.
+    pub subcharts: Vec<(Vec<String>, Published)>,
+}
+
+impl Published {
+    fn new(chart: &Chart, name: &str, version: &str) -> Self {
+        let metadata = &chart.metadata;
+
+        let mut documents = Vec::new();
+        for file in chart.files.iter().filter(|it| it.name.ends_with(".md")) {
+            let text = String::from_utf8_lossy(&file.data);
+            documents.push((file.name.to_string(), text.into()));
+        }
+
+        let mut subcharts = Vec::new();
+        for subchart in &chart.dependencies {
+            let name = subchart.metadata.text_at("Name");
+            let published = Published::new(subchart, &name, &subchart.metadata.text_at("Version"));
+            subcharts.push((aliases(metadata, name), published));
+        }
+
+        Published {
+            name: name.into(),
+            version: version.split('+').next().unwrap_or_default().into(),
+            is_deprecated: metadata.get("Deprecated") == Some(&Data::Bool(true)),
+            changes: metadata
+                .get("Annotations")
+                .map(|it| it.text_at(CHANGES))
+                .unwrap_or_default(),
+            documents,
+            subcharts,
+        }
+    }
+}
+
+/// Returns the aliases that a chart gives to a subchart, and the subchart's own name.
+fn aliases(metadata: &Data, name: String) -> Vec<String> {
+    let dependencies = metadata.items_at("Dependencies").iter();
+    let mut names = Vec::from_iter(
+        dependencies
+            .filter(|dependency| dependency.text_at("Name") == name)
+            .map(|dependency| dependency.text_at("Alias")),
+    );
+    names.push(name);
+    names
 }
 
 impl Probe<'_> {
     /// Returns the statements of the chart.
     pub fn published(&self) -> Option<Published> {
         let loaded = self.inputs.chart.load().ok()?;
-        let Chart {
-            metadata, files, ..
-        } = loaded.package.chart();
-        let documents = files.iter().filter(|it| it.name.ends_with(".md"));
-        Some(Published {
-            name: loaded.name.clone(),
-            version: loaded.version.split('+').next()?.into(),
-            is_deprecated: metadata.get("Deprecated") == Some(&Data::Bool(true)),
-            changes: metadata
-                .get("Annotations")
-                .map(|it| it.text_at(CHANGES))
-                .unwrap_or_default(),
-            documents: documents
-                .map(|it| {
-                    (
-                        it.name.to_string(),
-                        String::from_utf8_lossy(&it.data).into(),
-                    )
-                })
-                .collect(),
-        })
+        Some(Published::new(
+            loaded.package.chart(),
+            &loaded.name,
+            &loaded.version,
+        ))
     }
 
     /// Returns the address of the chart's repository, and its name unless that is a registry.
