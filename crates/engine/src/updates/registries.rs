@@ -13,7 +13,7 @@ use source::internal::{Identity, image_description, image_digest};
 use source::{Fetcher, UrlRewrites};
 use transition::internal::{ImageDescription, ImageLookup, ImageUpdate, Sides, Updates};
 
-use super::images::all_images;
+use super::images::{all_images, all_named_images};
 use crate::comparison::Revision;
 use crate::render::network;
 use crate::{Comparison, Error, Project, RenderOptions, Snapshot, pool};
@@ -180,15 +180,20 @@ pub fn describe_images(
 ) -> Result<Vec<Result<Described, String>>, Error> {
     let registries = Registries::new(project, options)?;
 
-    let mut images = BTreeSet::new();
+    let (mut pulled, mut images) = (BTreeSet::new(), BTreeSet::new());
     for rendered in snapshot.entrypoints() {
-        images.extend(all_images(snapshot.catalog(), rendered));
+        pulled.extend(all_images(snapshot.catalog(), rendered));
+        images.extend(all_named_images(snapshot.catalog(), rendered));
     }
+    images.extend(pulled.iter().cloned());
     images.retain(|image| !snapshot.redactor().contains_secret(image) && link::is_literal(image));
 
-    let descriptions = images.par_iter().map(|image| {
+    let descriptions = images.par_iter().filter_map(|image| {
         let described = registries.describe(image, &Allowance::Pull);
-        described.map_err(|failure| format!("image {image}: {}", failure.reason))
+
+        // A value that only has the form of an image may be none.
+        (described.is_ok() || pulled.contains(image))
+            .then(|| described.map_err(|failure| format!("image {image}: {}", failure.reason)))
     });
     Ok(pool::install(|| descriptions.collect()))
 }
