@@ -14,6 +14,7 @@ use crate::decode::{Decoder, keys};
 use crate::entrypoint::Long;
 use crate::error::suggestion;
 use crate::rule_lists::RuleLists;
+use crate::updates::Updates;
 use crate::{Config, Error, Ignore, Spanned};
 
 /// The keys of the configuration file that are not in [`Config`].
@@ -73,18 +74,6 @@ pub struct Kyverno {
     pub command: Option<Spanned<String>>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-#[doc(hidden)]
-pub struct Updates {
-    /// Whether `review` looks up changed images in their registries. Default: `true`.
-    #[serde(default)]
-    pub look_up_images: Option<bool>,
-    /// Like `--automerge`: whether an update that needs a look fails the review. Default: `false`.
-    #[serde(default)]
-    pub automerge: bool,
-}
-
 /// The additional keys of `sources`.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -119,6 +108,7 @@ impl Extensions {
         if let Some(path) = &extensions.baseline {
             check_path(path).map_err(|error| error.at(path.span).under_key("baseline"))?;
         }
+        extensions.updates.validate()?;
 
         let mut rest = node.clone();
         for key in own {

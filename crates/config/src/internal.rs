@@ -12,6 +12,7 @@ pub use crate::configuration::Configuration;
 use crate::decode::{Decoder, ONE_OR_MANY};
 use crate::file::single_document;
 pub use crate::rule_lists::KnownRule;
+pub use crate::updates::{Gated, UpdateSize};
 
 /// Parses one of fluxlint's own files, and adds it to `sources`. Returns `None` if it is empty.
 ///

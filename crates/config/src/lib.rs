@@ -35,6 +35,7 @@ mod sources;
 mod spanned;
 mod text;
 mod timing;
+mod updates;
 mod values;
 
 #[allow(deprecated)]

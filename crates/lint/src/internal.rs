@@ -29,4 +29,4 @@ pub use crate::run::faults::{FailedStep, Fault, faults, forbidden_updates};
 pub use crate::run::runner::{CheckOptions, Checked, check_ungrouped};
 pub use crate::run::selection::default_level;
 pub use crate::run::suppression::{Suppressed, Suppressor};
-pub use catalog::internal::Size;
+pub use catalog::internal::{Size, VersionStep};

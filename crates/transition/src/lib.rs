@@ -48,7 +48,8 @@ pub mod internal {
     pub use crate::sides::Sides;
     pub use crate::types::{Doubt, InactiveDeletion};
     pub use crate::update::{
-        ChartNote, ChartUpdate, ImageDescription, ImageLookup, ImageUpdate, Updates, VersionUpdate,
+        ChartNote, ChartUpdate, EditedFile, ImageDescription, ImageLookup, ImageUpdate, OtherEdit,
+        Updates, VersionUpdate,
     };
     pub use crate::upgrade::{Upgrade, is_applied, is_recreated, regenerated, runs_on_upgrade};
 }

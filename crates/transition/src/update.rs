@@ -20,11 +20,13 @@ pub struct Updates {
     pub images: Vec<ImageUpdate>,
     /// The other versions, such as the tag of a source.
     pub versions: Vec<VersionUpdate>,
+    /// The files with edits that are no updates. Only the gate for automerge looks for them.
+    pub unexplained: Vec<EditedFile>,
     /// The results for the old and new images.
     pub lookups: Arc<BTreeMap<EcoString, ImageLookup>>,
 }
 
-/// A new version of the chart of a release.
+/// A new version of the chart of a release, or of a subchart.
 #[derive(Clone, Debug)]
 pub struct ChartUpdate {
     /// The release in the head.
@@ -74,15 +76,41 @@ impl ImageUpdate {
     }
 }
 
-/// A changed field that selects a version.
+/// A changed value that selects a version.
 #[derive(Clone, Debug)]
 pub struct VersionUpdate {
-    /// The object in the head.
-    pub object: ObjectId,
+    /// The component in the head.
+    pub component: ComponentId,
+    /// The object, the address or the key that has the version.
+    pub name: EcoString,
     /// The old and the new version.
     pub versions: [EcoString; 2],
     /// The location of the new one.
     pub span: Span,
+    /// The object in the head, unless the version was found only in a file.
+    pub object: Option<ObjectId>,
+}
+
+/// A file that reaches a cluster, with those of its edits that are no updates.
+#[derive(Clone, Debug)]
+pub struct EditedFile {
+    /// A component in the head that reads it.
+    pub component: ComponentId,
+    /// Its path in the repository.
+    pub path: EcoString,
+    /// The edits.
+    pub edits: Vec<OtherEdit>,
+}
+
+/// An edit that is no update.
+#[derive(Clone, Debug)]
+pub struct OtherEdit {
+    /// A sentence without its subject. It quotes keys, but no value.
+    pub action: EcoString,
+    /// The location in the head.
+    pub span: Span,
+    /// Whether it removes a file, a document or an entry of `resources`.
+    pub removes_manifest: bool,
 }
 
 /// The result of looking up an image.
@@ -178,6 +206,15 @@ impl ImageDescription {
 }
 
 impl Updates {
+    /// Iterates over the components that have an update or an unexplained edit, with repetitions.
+    pub fn components(&self) -> impl Iterator<Item = ComponentId> {
+        let charts = self.charts.iter().map(|chart| chart.release);
+        charts
+            .chain(self.images.iter().map(|image| image.object.component()))
+            .chain(self.versions.iter().map(|version| version.component))
+            .chain(self.unexplained.iter().map(|file| file.component))
+    }
+
     /// Returns the description of an image that was found.
     pub fn description(&self, image: &str) -> Option<&ImageDescription> {
         match self.lookups.get(image)? {

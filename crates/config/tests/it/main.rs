@@ -7,3 +7,4 @@ mod docs;
 mod parse;
 mod permanent;
 mod switching;
+mod updates;

@@ -41,6 +41,7 @@ pub(crate) fn find(
             images: images::updates(compared),
             versions: versions(compared, &charts),
             charts,
+            unexplained: Vec::new(),
             lookups: Arc::default(),
         });
     }
@@ -81,7 +82,9 @@ fn versions(compared: Compared<'_>, charts: &[ChartUpdate]) -> Vec<VersionUpdate
                 && from != to
             {
                 found.push(VersionUpdate {
-                    object: id,
+                    component: id.component(),
+                    name: ecow::eco_format!("{}", new.identity),
+                    object: Some(id),
                     versions: [from.clone(), to.clone()],
                     span: value.span,
                 });

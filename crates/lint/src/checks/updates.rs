@@ -1,14 +1,14 @@
 //! The updates of a change, for the rules and reports about them.
 
-use catalog::internal::{Size, split_image};
+use catalog::internal::{VersionStep, split_image};
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::image::ImageParts;
 use kubeapi::internal::workload::Mount;
 use link::internal::LinkedContainer;
 use link::{Deployed, Linked};
-use model::ComponentId;
+use model::{ComponentId, ObjectId};
 use transition::Compared;
-use transition::internal::{ChartNote, ChartUpdate, ImageUpdate};
+use transition::internal::{ChartNote, ChartUpdate, ImageUpdate, Updates, VersionUpdate};
 use yaml::Span;
 
 use crate::checks::values::is_printable;
@@ -22,14 +22,14 @@ pub struct Update {
     pub component: ComponentId,
     /// `chart`, `image` or `version`.
     pub kind: &'static str,
-    /// The chart, the image's repository, or the object with the version.
+    /// The chart, the image's repository, or the object, address or key with the version.
     pub name: EcoString,
     /// The old version, unless the image is new.
     pub from: Option<EcoString>,
     /// The new version.
     pub to: EcoString,
     /// The size, unless the image is new.
-    pub size: Option<Size>,
+    pub step: Option<VersionStep>,
     /// The statements of its publisher.
     pub evidence: Vec<EcoString>,
     /// The ordinary changes that a chart lists.
@@ -39,107 +39,112 @@ pub struct Update {
     /// The first statement that needs a look, as a sentence without its subject.
     pub(crate) caution: Option<&'static str>,
     pub(crate) span: Span,
+    /// The object in the head that has the image or the version.
+    pub(crate) object: Option<ObjectId>,
 }
 
 impl Update {
-    fn new(
-        component: ComponentId,
-        kind: &'static str,
-        name: EcoString,
-        [from, to]: &[EcoString; 2],
-        span: Span,
-    ) -> Self {
-        Update {
-            component,
-            kind,
-            name,
-            from: Some(from.clone()),
-            to: to.clone(),
-            size: Some(Size::between(from, to)),
-            evidence: Vec::new(),
-            changes: Vec::new(),
-            unchecked: None,
-            caution: None,
-            span,
+    fn of_chart(chart: &ChartUpdate, span: Span) -> Self {
+        let mut evidence = Vec::new();
+        for default in defaults(chart) {
+            evidence.push(eco_format!("changes the default {default}"));
         }
-    }
-}
+        evidence.extend(chart.notes.iter().filter_map(describe));
 
-/// Lists the updates of an entrypoint: charts, other versions, then images.
-pub fn list(
-    Compared {
-        head, transition, ..
-    }: Compared<'_>,
-) -> Vec<Update> {
-    let Some(all) = transition.effects.updates() else {
-        return Vec::new();
-    };
-
-    let charts = all.charts.iter().map(|chart| Update {
-        evidence: defaults(chart)
-            .iter()
-            .map(|it| eco_format!("changes the default {it}"))
-            .chain(chart.notes.iter().filter_map(describe))
-            .collect(),
-        changes: chart
-            .notes
-            .iter()
-            .filter_map(|it| {
-                if let ChartNote::Change(text) = it {
-                    Some(text.clone())
-                } else {
-                    None
-                }
-            })
-            .collect(),
-        caution: chart.notes.iter().find_map(|note| match note {
+        let changes = chart.notes.iter().filter_map(|note| match note {
+            ChartNote::Change(text) => Some(text.clone()),
+            _ => None,
+        });
+        let caution = chart.notes.iter().find_map(|note| match note {
             ChartNote::Deprecated => Some("is deprecated"),
             ChartNote::Upgrade(..) => Some("has an upgrade note"),
             ChartNote::Unread(_) => Some("crosses versions whose changes were not read"),
             ChartNote::Change(_) => None,
-        }),
-        ..Update::new(
-            chart.release,
-            "chart",
-            chart.name.clone(),
-            &chart.versions,
-            head.components[chart.release.index()].span(),
-        )
-    });
-    let versions = all.versions.iter().filter_map(|it| {
-        Some(Update::new(
-            it.object.component(),
-            "version",
-            eco_format!("{}", head.object(it.object)?.identity),
-            &it.versions,
-            it.span,
-        ))
-    });
-    let images = all.images.iter().map(|image| {
+        });
+
+        let [from, to] = &chart.versions;
+        Update {
+            component: chart.release,
+            kind: "chart",
+            name: chart.name.clone(),
+            from: Some(from.clone()),
+            to: to.clone(),
+            step: Some(VersionStep::of_charts(from, to)),
+            evidence,
+            changes: changes.collect(),
+            unchecked: None,
+            caution,
+            span,
+            object: None,
+        }
+    }
+
+    fn of_version(version: &VersionUpdate) -> Self {
+        let [from, to] = &version.versions;
+        Update {
+            component: version.component,
+            kind: "version",
+            name: version.name.clone(),
+            from: Some(from.clone()),
+            to: to.clone(),
+            step: Some(VersionStep::of_tags(from, to)),
+            evidence: Vec::new(),
+            changes: Vec::new(),
+            unchecked: None,
+            caution: None,
+            span: version.span,
+            object: version.object,
+        }
+    }
+
+    fn of_image(image: &ImageUpdate, all: &Updates) -> Self {
         let version = |image: &str| {
-            EcoString::from(image[split_image(image).0.len()..].trim_start_matches([':', '@']))
+            let (repository, _) = split_image(image);
+            EcoString::from(image[repository.len()..].trim_start_matches([':', '@']))
         };
-        let found = all
-            .description(&image.new)
-            .map(|it| eco_format!("exists for {}", it.platforms.join(", ")));
+
+        let mut evidence = Vec::new();
+        if let Some(description) = all.description(&image.new) {
+            evidence.push(eco_format!(
+                "exists for {}",
+                description.platforms.join(", ")
+            ));
+        }
+        if all.absence(image).is_some() {
+            evidence.push("does not exist".into());
+        }
+
+        let old = image.old.as_deref();
         Update {
             component: image.object.component(),
             kind: "image",
             name: split_image(&image.new).0.into(),
-            from: image.old.as_deref().map(version),
+            from: old.map(version),
             to: version(&image.new),
-            size: image.size(),
-            evidence: found
-                .into_iter()
-                .chain(all.absence(image).map(|_| "does not exist".into()))
-                .collect(),
+            step: old.map(|old| VersionStep::of_images(old, &image.new)),
+            evidence,
             changes: Vec::new(),
             unchecked: all.unchecked(image).map(Into::into),
             caution: keeps_digest(image)
                 .then_some("keeps the digest of the old tag, so the old image still runs"),
             span: image.span,
+            object: Some(image.object),
         }
+    }
+}
+
+/// Lists the updates of an entrypoint: charts, other versions, then images.
+pub fn list(compared: Compared<'_>) -> Vec<Update> {
+    let Some(all) = compared.transition.effects.updates() else {
+        return Vec::new();
+    };
+
+    let charts = all.charts.iter().map(|chart| {
+        let release = &compared.head.components[chart.release.index()];
+        Update::of_chart(chart, release.span())
     });
+    let versions = all.versions.iter().map(Update::of_version);
+    let images = all.images.iter().map(|image| Update::of_image(image, all));
     charts.chain(versions).chain(images).collect()
 }
 

@@ -137,7 +137,10 @@ pub struct ConnectionChange {
 
 /// Lists the connections that a change opens and closes. They are not redacted.
 pub fn changes(change: &Change<'_>) -> Vec<ConnectionChange> {
-    let change = &change.set;
+    list(&change.set)
+}
+
+pub(crate) fn list(change: &ChangeSet<'_>) -> Vec<ConnectionChange> {
     let mut found = BTreeSet::new();
     let uncompared = BTreeSet::from_iter(change.transition.uncompared.iter().filter_map(|gap| {
         let side = if gap.side == transition::Side::Base {

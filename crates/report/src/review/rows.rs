@@ -2,7 +2,7 @@
 
 use impact::internal::Row;
 use impact::{FieldDiff, ObjectDiff, Replacement};
-use lint::internal::Size;
+use lint::internal::{Size, VersionStep};
 
 use super::document::{Action, Change, ObjectChange};
 use crate::diff::outline::heading;
@@ -109,9 +109,7 @@ fn differences(row: &Row) -> Vec<String> {
             .images
             .iter()
             .filter_map(|it| Some(Size::between_images(it.old.as_ref()?, it.new.as_ref()?)));
-        let largest = sizes
-            .filter(|it| *it != Size::Unknown)
-            .max_by_key(|it| *it as usize);
+        let largest = sizes.filter(|it| *it != Size::Unknown).max();
         parts.push(
             count(images.len(), "image")
                 + &largest
@@ -195,6 +193,7 @@ fn versions(noun: &str, replacement: &Replacement, separator: char) -> Option<St
     let start = start.filter(|start| both[1].get(..*start) == both[0].get(..*start));
     let [old, new] = both.map(|text| &text[start.unwrap_or(0)..]);
     let size = match start {
+        Some(_) if noun == "chart" => VersionStep::of_charts(old, new).size,
         Some(_) => Size::between(old, new),
         None => Size::between_images(old, new),
     };

@@ -50,7 +50,7 @@ impl Update {
             name: redact(&update.name),
             from: update.from.as_deref().map(&redact),
             to: redact(&update.to),
-            size: update.size.map_or("new", |it| it.name()).into(),
+            size: update.step.map_or("new", |step| step.size.name()).into(),
             evidence: update.evidence.iter().map(|it| redact(it)).collect(),
             changes: update.changes.iter().map(|it| redact(it)).collect(),
             not_checked: update.unchecked.as_deref().map(&redact),

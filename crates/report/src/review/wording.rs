@@ -34,6 +34,8 @@ pub(super) fn summary(review: &Review) -> String {
         clauses.push(format!("{findings} accepted"));
     }
 
+    clauses.extend(hold(review));
+
     let effect = clauses.join("; ");
     match review.upgrade.as_slice() {
         [] => effect,
@@ -44,11 +46,35 @@ pub(super) fn summary(review: &Review) -> String {
     }
 }
 
-/// Describes the reason for the verdict, unless that is a silenced finding.
+/// Says that a change does not merge by itself, with the reason unless another clause has it.
+fn hold(review: &Review) -> Option<String> {
+    let mut reasons = review.findings.iter().filter(|item| is_hold(review, item));
+    let Some(first) = reasons.next() else {
+        return (review.is_automerge && review.fails).then(|| "the update is held".into());
+    };
+
+    Some(match reasons.count() {
+        0 => format!("held, because {}", first.message),
+        more => format!(
+            "held, because {} (and {})",
+            first.message,
+            count(more, "more reason")
+        ),
+    })
+}
+
+fn is_hold(review: &Review, item: &Item) -> bool {
+    review.is_automerge
+        && item.rule == lint::internal::NEEDS_APPROVAL
+        && item.severity == Level::Warning
+}
+
+/// Describes the reason for the verdict, unless that is a silenced finding or a held update.
 fn worst_effect(review: &Review) -> Option<String> {
     let (errors, warnings): (Vec<&Item>, Vec<&Item>) = review
         .findings
         .iter()
+        .filter(|item| !is_hold(review, item))
         .partition(|item| item.severity == Level::Error);
 
     Some(match review.verdict {
