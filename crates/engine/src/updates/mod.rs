@@ -1,6 +1,7 @@
 //! Finds the updates in a change, and collects the evidence of their publishers.
 
 mod charts;
+mod edits;
 mod images;
 mod markdown;
 mod notes;

@@ -1,0 +1,4 @@
+//! Reads the edits to documents.
+
+pub(super) mod values;
+pub(super) mod versions;
