@@ -1,4 +1,4 @@
-//! Reads arbitrary input as a `go.mod` file and as upgrade notes, and searches it for addresses, ports and paths.
+//! Reads arbitrary input as a `go.mod` file, as upgrade notes and as two tags, and searches it for addresses, ports and paths.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
@@ -10,6 +10,10 @@ fuzz_target!(|text: &str| {
         to: &[9, 9, 9],
     };
     engine::internal::upgrade_notes("UPGRADE.md", text, range);
+    if let Some((old, new)) = text.split_once('|') {
+        lint::internal::Size::between(old, new);
+        engine::internal::replaced_versions(old, new);
+    }
     lint::internal::count_mentions(text);
     for address in link::service_addresses(text) {
         assert!(text.contains(&format!("{}.{}.svc", address.name, address.namespace)));

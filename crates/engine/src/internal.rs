@@ -19,16 +19,19 @@ use crate::project::checkout::Checkout;
 pub use crate::project::line_endings::restore_line_endings;
 pub use crate::project::merge::{Merge, merge_into, merge_of, own_tree};
 pub use crate::project::own_files::{OwnFile, own_file};
-pub use crate::project::sides::{align_base, at_commit, has_own_config, own_config_text};
+pub use crate::project::sides::{
+    align_base, at_commit, gate_updates, has_own_config, own_config_text,
+};
 pub use crate::project::{is_root, root_around};
 pub use crate::render::manifests::{read as decode_manifest, skipped_files};
 pub use crate::render::network::defer_downloads;
 pub use crate::render::snapshot::format_location;
+pub use crate::review::generators::{Generated, generated_from};
 pub use crate::review::history::{
     base_has_moved, base_of_push, git_paths, git_prefix, is_contained_in, is_own_base, untracked,
 };
 pub use crate::review::{commits, default_base};
-pub use crate::updates::{VersionRange, describe_images, upgrade_notes};
+pub use crate::updates::{VersionRange, describe_images, replaced_versions, upgrade_notes};
 pub use crate::why::{
     Affected, Effects, Origin, Origins, Role, Step, Unseen, effects, input, origins, read,
     variables,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use config::Spanned;
+use config::internal::Gated;
 use engine::internal::BaselineSource;
 use engine::{Error, Project};
 use lint::Severity;
@@ -138,6 +139,13 @@ impl Request {
             let levels = &mut head.config_mut().rules.0;
             levels.push((Spanned::detached(rule.id.into()), level));
         }
+
+        let gated = match self.automerge() {
+            Automerge::Never => Gated::Nothing,
+            Automerge::ForUpdates => Gated::Versions,
+            Automerge::Always => Gated::Everything,
+        };
+        engine::internal::gate_updates(&mut head, gated);
 
         self.details.upgrade.apply(&mut head)?;
         Ok(head)

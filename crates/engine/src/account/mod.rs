@@ -7,6 +7,7 @@ mod encrypted;
 mod entrypoints;
 mod files;
 mod hidden_edits;
+mod inputs;
 mod local_copies;
 mod needs;
 mod policies;
@@ -21,6 +22,7 @@ use std::collections::BTreeMap;
 use ecow::{EcoString, eco_format};
 use transition::internal::{Gap, Sides, Weight};
 
+pub(crate) use inputs::BuildInputs;
 pub(crate) use readers::Reader;
 pub(crate) use search::unrendered_readers;
 

@@ -105,7 +105,11 @@ pub(crate) struct Unrendered {
 
 /// Returns the values of the files that a change to a path affects. A link or a submodule changes
 /// as a whole, and a `.sourceignore` selects the files below its directory.
-fn affected<'a, T>(tree: &Tree, map: &'a BTreeMap<EcoString, T>, path: &str) -> Vec<&'a T> {
+pub(super) fn affected<'a, T>(
+    tree: &Tree,
+    map: &'a BTreeMap<EcoString, T>,
+    path: &str,
+) -> Vec<&'a T> {
     if let Some(prefix) = path.strip_suffix(".sourceignore") {
         // The files of other sources have keys too.
         let is_below = |name: &EcoString| name.starts_with(prefix) && tree.probe(name).is_some();

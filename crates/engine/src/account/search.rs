@@ -48,7 +48,7 @@ struct Search<'a> {
 }
 
 /// The entry of `sources.overrides` for the source of a component.
-enum Replacement {
+pub(super) enum Replacement {
     /// There is none.
     Absent,
     /// A directory of the repository.
@@ -58,7 +58,7 @@ enum Replacement {
 }
 
 impl Replacement {
-    fn of(project: &Project, component: &Component) -> Self {
+    pub fn of(project: &Project, component: &Component) -> Self {
         let Some(key) = &component.source else {
             return Replacement::Absent;
         };
@@ -85,7 +85,7 @@ impl Replacement {
     }
 
     /// Translates a path that the build has read to one of the repository.
-    fn locate(&self, path: EcoString) -> Option<EcoString> {
+    pub fn locate(&self, path: EcoString) -> Option<EcoString> {
         match self {
             Replacement::Absent => Some(path),
             Replacement::Outside => None,

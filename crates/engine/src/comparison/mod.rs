@@ -188,8 +188,11 @@ impl Comparison {
         resumed.add_edits();
         self.edit_evidence.pair(&mut resumed.edit_evidence);
 
-        // Otherwise the rollout is that of the ordinary comparison, which reports it.
-        if review::affects_hidden(self, &resumed) {
+        // Otherwise the rollout is that of the ordinary comparison, which reports it. But an update
+        // that must be explained need not change any object.
+        if review::affects_hidden(self, &resumed)
+            || crate::updates::is_gated(&revisions.head.project)
+        {
             resumed.add_rollout(revisions)?;
         }
 

@@ -15,6 +15,11 @@ pub fn align_base(base: &mut Project, head: &Project) {
     base.config.strict = head.config.strict;
 }
 
+/// Sets the edits that a comparison with this head must explain as updates.
+pub fn gate_updates(head: &mut Project, gated: config::internal::Gated) {
+    head.config.extensions.updates.gated = gated;
+}
+
 /// Returns a project with the files of another commit, and its own configuration.
 ///
 /// # Errors

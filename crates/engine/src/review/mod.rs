@@ -2,6 +2,7 @@
 
 mod edited_values;
 mod edits;
+pub(crate) mod generators;
 pub(crate) mod history;
 mod patched;
 mod placement;

@@ -48,6 +48,9 @@ pub(crate) fn affects_hidden(comparison: &Comparison, resumed: &Comparison) -> b
         // An edit without effect changes no object.
         let edits = transition.effects.edited_values();
         touched.extend(edits.iter().map(|(id, _)| (Side::Head, *id)));
+        if let Some(updates) = transition.effects.updates() {
+            touched.extend(updates.components().map(|id| (Side::Head, id)));
+        }
         touched.dedup();
 
         let path = &compared.head.entrypoint;

@@ -6,20 +6,19 @@ mod images;
 mod markdown;
 mod notes;
 mod registries;
+mod resources;
 
 use std::sync::Arc;
 
-use model::{Component, Identity};
-use transition::Compared;
-use transition::internal::{ChartUpdate, Sides, Updates, VersionUpdate};
-use yaml::Step;
+use config::internal::Gated;
+use transition::internal::{Sides, Updates};
 
+pub use edits::versions::replaced_versions;
 pub use notes::{VersionRange, upgrade_notes};
 pub use registries::describe_images;
 
 use crate::comparison::Revision;
-use crate::comparison::touched::{Touched, touched_objects};
-use crate::{Comparison, Error, pool};
+use crate::{Comparison, Error, Project, pool};
 
 /// Returns the updates of each entrypoint. Only a review requests anything for them.
 pub(crate) fn find(
@@ -37,14 +36,21 @@ pub(crate) fn find(
 
     let mut all = Vec::new();
     for compared in comparison.entrypoints() {
-        let charts = pool::install(|| charts::updates(comparison, compared, &mirrors));
-        all.push(Updates {
+        let mut updates = Updates {
+            charts: pool::install(|| charts::updates(comparison, compared, &mirrors)),
             images: images::updates(compared),
-            versions: versions(compared, &charts),
-            charts,
-            unexplained: Vec::new(),
-            lookups: Arc::default(),
-        });
+            ..Updates::default()
+        };
+        updates.versions = resources::versions(compared, &updates);
+        all.push(updates);
+    }
+
+    if is_gated(project) {
+        let projects = revisions.as_ref().map(|revision| &revision.project);
+        let files = edits::ChangedFiles::new(comparison, projects)?;
+        for (compared, updates) in comparison.entrypoints().zip(&mut all) {
+            files.explain(compared, updates);
+        }
     }
 
     // Clusters often update the same images, and share one limit of requests.
@@ -56,76 +62,9 @@ pub(crate) fn find(
     Ok(all)
 }
 
-/// Returns the changed tags of sources and versions of custom resources, besides those of `charts`.
-fn versions(compared: Compared<'_>, charts: &[ChartUpdate]) -> Vec<VersionUpdate> {
-    let mut found = Vec::new();
-
-    for Touched { id, old, new, .. } in touched_objects(compared) {
-        let Some(old) = old else {
-            continue;
-        };
-
-        // The versions of built-in kinds are in their images, and a chart's is reported once.
-        let mut releases = charts
-            .iter()
-            .map(|chart| &compared.head.components[chart.release.index()]);
-        if kubeapi::is_builtin(&new.identity.group)
-            || releases.any(|release| selects_chart(&new.identity, release))
-        {
-            continue;
-        }
-
-        new.node.each_scalar(&mut |path, value| {
-            let keys = Vec::from_iter(path.iter().map(key_of));
-            if is_version_field(&keys)
-                && let Some(from) = old.node.path(&keys).and_then(|node| node.text())
-                && let Some(to) = value.text()
-                && from != to
-            {
-                found.push(VersionUpdate {
-                    component: id.component(),
-                    name: ecow::eco_format!("{}", new.identity),
-                    object: Some(id),
-                    versions: [from.clone(), to.clone()],
-                    span: value.span,
-                });
-            }
-        });
-    }
-
-    found
-}
-
-/// Whether an object has the version of a release's chart.
-fn selects_chart(object: &Identity, release: &Component) -> bool {
-    if release
-        .object
-        .as_ref()
-        .is_some_and(|own| own.identity == *object)
-    {
-        return true;
-    }
-
-    // The tag of a Git repository is the version of more than the chart in it.
-    release.source.as_ref().is_some_and(|source| {
-        source.kind != "GitRepository"
-            && source.kind == object.kind
-            && source.namespace == object.namespace
-            && source.name == object.name
-    })
-}
-
-/// Returns the key of a step. That of a list item is empty, and so is not found in the base.
-fn key_of<'a>(step: &Step<'a>) -> &'a str {
-    if let Step::Key(key) = step { key } else { "" }
-}
-
-fn is_version_field(keys: &[&str]) -> bool {
-    match keys {
-        // The effect of Helm values shows in the rendered objects.
-        ["spec", "values", ..] | [.., "apiVersion"] => false,
-        ["spec", .., "ref" | "image", "tag" | "semver"] => true,
-        ["spec", .., last] => matches!(*last, "version" | "major") || last.ends_with("Version"),
-        _ => false,
-    }
+/// Whether anything reads the explanation of the edited files, which a plain review does without.
+pub(crate) fn is_gated(project: &Project) -> bool {
+    let rule = lint::find(lint::internal::NEEDS_APPROVAL);
+    project.extensions().updates.gated != Gated::Nothing
+        || rule.is_some_and(|rule| project.configuration().names_rule(rule.id, rule.name))
 }

@@ -3,13 +3,12 @@
 use std::collections::{BTreeMap, HashSet};
 
 use engine::Project;
+use engine::internal::{Generated, generated_from};
 use lint::SecretMask;
-use model::internal::KUSTOMIZATION_FILES;
 
 use super::text::{digest, redact, words};
 use crate::evaluate::Evaluation;
 use crate::outline::Outline;
-use crate::settings::text;
 
 /// The start of a value that SOPS has encrypted.
 const CIPHERTEXT: &str = "ENC[";
@@ -24,14 +23,6 @@ pub(super) struct EditedFiles {
     /// The encrypted values on those lines, by file. Git shows them to everyone who can read the
     /// review, and they cannot confirm a guess.
     ciphertexts: BTreeMap<String, Vec<String>>,
-}
-
-/// What a generator of kustomize makes of a file.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Generated {
-    Nothing,
-    ConfigMap,
-    Secret,
 }
 
 impl EditedFiles {
@@ -76,7 +67,7 @@ impl EditedFiles {
 
     fn add(&mut self, evaluation: &Evaluation, path: &str) {
         let (base, head) = (&evaluation.revisions.base, &evaluation.revisions.head);
-        let generated = generated_from(base, path).max(generated_from(head, path));
+        let generated = generated_from(base.tree(), path).max(generated_from(head.tree(), path));
         let (old, new) = (content(base, path), content(head, path));
         let hunks = diff::internal::changed_lines(&old, &new);
 
@@ -135,42 +126,4 @@ fn public_lines(path: &str, content: &str, generated: Generated) -> Vec<String> 
                 .collect()
         }
     }
-}
-
-/// Looks for a file among the generators of the kustomization files above it.
-fn generated_from(project: &Project, path: &str) -> Generated {
-    let directories = path.match_indices('/').map(|(at, _)| &path[..=at]);
-
-    let mut generated = Generated::Nothing;
-    for directory in directories.chain([""]) {
-        let mut names = KUSTOMIZATION_FILES.iter();
-        let content = names.find_map(|name| text(project.tree(), &format!("{directory}{name}")));
-        let parse = |it: String| yaml::parse(&it, yaml::FileId::NONE, &yaml::Limits::MANIFEST).ok();
-
-        for kustomization in content.and_then(parse).unwrap_or_default() {
-            for (key, kind) in [
-                ("configMapGenerator", Generated::ConfigMap),
-                ("secretGenerator", Generated::Secret),
-            ] {
-                let mut generators = kustomization.get(key).into_iter().flat_map(|it| it.items());
-                if generators.any(|generator| reads(generator, directory, path)) {
-                    generated = generated.max(kind);
-                }
-            }
-        }
-    }
-    generated
-}
-
-fn reads(generator: &yaml::Node, directory: &str, path: &str) -> bool {
-    let lists = ["files", "envs"]
-        .into_iter()
-        .filter_map(|it| generator.get(it));
-    let entries = lists
-        .flat_map(|list| list.items())
-        .chain(generator.get("env"));
-
-    // An entry of `files` can be `KEY=PATH`.
-    let mut names = entries.filter_map(|entry| entry.as_str()?.rsplit('=').next());
-    names.any(|name| vfs::normalize(&format!("{directory}{name}")).is_ok_and(|it| it == path))
 }

@@ -97,6 +97,12 @@ impl<'a> Values<'a> {
         let mut parts: Vec<String> = parts.iter().map(hashable).collect();
         parts.push(format!("{:?}", finding.severity));
 
+        // A file that is held for its edits is accepted with exactly these.
+        if finding.rule == lint::internal::NEEDS_APPROVAL {
+            parts.push(self.files().digest_of(&names));
+            parts.push(self.files().ciphertexts_of(&names));
+        }
+
         let mut values = BTreeSet::new();
         if let Some(cluster) = self.clusters.get(finding.entrypoint.as_str()) {
             // The API server names only the first of several immutable fields that differ.

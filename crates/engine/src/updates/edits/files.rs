@@ -1,0 +1,205 @@
+//! Reads the edits to one file.
+
+use ecow::{EcoString, eco_format};
+use transition::internal::{OtherEdit, Sides};
+use vfs::Tree;
+use yaml::{FileId, Node, Span};
+
+use super::values::{Difference, differences, pair_nodes};
+use super::versions::{self, Replacement, scalar_text};
+use crate::Comparison;
+use crate::review::generators::{Generated, generated_from};
+use crate::review::is_kustomization;
+
+/// The comment with which `flux install --export` starts its output.
+const FLUX_HEADER: &str = "# Flux Version: ";
+
+/// The edit to one value, or to a whole file.
+pub(super) struct Edit {
+    pub versions: Vec<Replacement>,
+    pub has_other_edits: bool,
+    /// Whether the value may be secret, so that none of its parts may be shown.
+    pub is_secret: bool,
+    /// The old and the new value, if both are scalars.
+    pub texts: Option<Sides<EcoString>>,
+    /// Its description, in case no update explains it.
+    pub described: OtherEdit,
+}
+
+impl Edit {
+    fn other(action: EcoString, span: Span, removes_manifest: bool) -> Self {
+        Edit {
+            versions: Vec::new(),
+            has_other_edits: true,
+            is_secret: false,
+            texts: None,
+            described: OtherEdit {
+                action,
+                span,
+                removes_manifest,
+            },
+        }
+    }
+}
+
+/// Returns the edits to a file that differs.
+pub(super) fn edits(comparison: &Comparison, trees: Sides<&Tree>, path: &str) -> Vec<Edit> {
+    let contents = trees.map(|tree| text_of(tree, path));
+    let file = file_id(comparison, path, contents.head.as_deref());
+    let start = Span::new(file, 0, 0);
+
+    let Some(texts) = contents.as_ref().map(Option::as_deref).both() else {
+        let exists = trees.map(|tree| tree.probe(path));
+        let action = eco_format!("{} the file", verb(&exists));
+        return vec![Edit::other(action, start, exists.head.is_none())];
+    };
+
+    let mut found = Vec::new();
+    let mut documents = parse(path, texts, file);
+    found.extend(take_flux_upgrade(texts, &mut documents, start));
+
+    let generated = trees.map(|tree| generated_from(tree, path));
+    let is_secret_file = generated.into_array().contains(&Generated::Secret);
+
+    let paired = pair_nodes(documents.as_ref().map(Vec::as_slice));
+    if paired.is_reordered {
+        found.push(Edit::other("reorders documents".into(), start, false));
+    }
+
+    for pair in paired.pairs {
+        let Some(both) = pair.both() else {
+            let span = pair.head.map_or(start, |document| document.span);
+            let action = eco_format!("{} a document", verb(&pair));
+            found.push(Edit::other(action, span, pair.head.is_none()));
+            continue;
+        };
+
+        let is_secret = is_secret_file || both.head.str_at(&["kind"]) == Some("Secret");
+        for difference in differences(both) {
+            let mut edit = of_value(comparison, &difference);
+            edit.is_secret |= is_secret;
+            if is_secret_file {
+                edit.described.action = "edits the file".into();
+            }
+            found.push(edit);
+        }
+    }
+    found
+}
+
+/// Returns the text of a file, unless it is missing or binary.
+pub(super) fn text_of(tree: &Tree, path: &str) -> Option<String> {
+    let bytes = tree.read(path).ok()?;
+    Some(config::decode_text(&bytes).ok()?.into_owned())
+}
+
+/// Returns the ID under which findings can point into the head's version of a file.
+fn file_id(comparison: &Comparison, path: &str, text: Option<&str>) -> FileId {
+    let source_map = comparison.head().source_map();
+    let is_same = |id: &FileId| {
+        source_map.get(*id).is_some_and(|file| {
+            file.name == path && file.origin.is_none() && Some(&*file.text) == text
+        })
+    };
+    source_map
+        .ids()
+        .into_iter()
+        .find(is_same)
+        .unwrap_or(FileId::NONE)
+}
+
+/// Returns the documents of both versions. A file that is not YAML is one string.
+fn parse(path: &str, texts: Sides<&str>, file: FileId) -> Sides<Vec<Node>> {
+    let is_yaml = [".yaml", ".yml"].iter().any(|it| path.ends_with(it)) || is_kustomization(path);
+
+    // In a chart's template, even a comment can have an effect.
+    let is_template = path.contains("templates/") && texts.head.contains("{{");
+    let documents = |text: &str| {
+        let mut all = yaml::parse(text, file, &yaml::Limits::MANIFEST).ok()?;
+        all.retain(|document| !document.is_null());
+        Some(all)
+    };
+    if is_yaml
+        && !is_template
+        && let Some(both) = texts.map(documents).both()
+    {
+        return both;
+    }
+
+    let mut bytes = texts.base.bytes().zip(texts.head.bytes());
+    let first_edit = bytes.position(|(old, new)| old != new).unwrap_or(0);
+    let offset = texts.head.floor_char_boundary(first_edit);
+    let span = Span::new(file, offset, offset);
+
+    // The mapping lets both strings pair up, however much they differ.
+    texts.map(|text| vec![Node::map([("", Node::string(text).at(span))])])
+}
+
+/// Removes Flux's own manifests if the change generates them for another version. They are the
+/// content of that update, like the templates of a chart.
+fn take_flux_upgrade(
+    texts: Sides<&str>,
+    documents: &mut Sides<Vec<Node>>,
+    start: Span,
+) -> Option<Edit> {
+    let versions = texts.map(|text| {
+        let mut header = text.lines().take(5);
+        header.find_map(|line| line.strip_prefix(FLUX_HEADER))
+    });
+    let Sides { base, head } = versions.both()?;
+    let versions = versions::replaced_versions(base, head)?.pop()?;
+
+    let is_generated = |document: &Node| {
+        document.str_at(&["metadata", "labels", "app.kubernetes.io/part-of"]) == Some("flux")
+    };
+    documents.base.retain(|document| !is_generated(document));
+    documents.head.retain(|document| !is_generated(document));
+
+    let name = "flux".into();
+    Some(Edit {
+        versions: vec![Replacement { name, versions }],
+        has_other_edits: false,
+        ..Edit::other("upgrades Flux".into(), start, false)
+    })
+}
+
+fn of_value(comparison: &Comparison, difference: &Difference<'_>) -> Edit {
+    let Difference { path, values, .. } = difference;
+    let reading = versions::read(difference);
+    let key = difference.keys().next().unwrap_or_default();
+
+    let texts = values.map(scalar_text).both();
+    let mut shown = texts.into_iter().flat_map(Sides::into_array);
+    let is_secret = difference.keys().any(|key| key == "secretGenerator")
+        || !reading.versions.is_empty() && shown.any(|text| comparison.redact(text) != text);
+
+    let path = yaml::display_path(path).to_string().replace('`', "'");
+    let is_removed_item = values.head.is_none() && difference.parents.head.is_seq();
+    let action = if key.is_empty() {
+        "edits the file".into()
+    } else if is_removed_item {
+        eco_format!("removes an item of `{path}`")
+    } else {
+        eco_format!("{} `{path}`", verb(values))
+    };
+
+    Edit {
+        versions: reading.versions,
+        has_other_edits: reading.has_other_edits,
+        is_secret,
+        texts: texts.map(|texts| texts.map(EcoString::from)),
+        described: OtherEdit {
+            action,
+            span: values.head.unwrap_or(difference.parents.head).span,
+            removes_manifest: is_removed_item && path == "resources",
+        },
+    }
+}
+
+fn verb<T>(sides: &Sides<Option<T>>) -> &'static str {
+    match sides {
+        Sides { base: None, .. } => "adds",
+        Sides { head: None, .. } => "removes",
+        _ => "edits",
+    }
+}
