@@ -4,6 +4,7 @@
 
 mod applied;
 mod approvals;
+mod automerge;
 mod commits;
 mod crds;
 mod faults;

@@ -1,0 +1,163 @@
+//! Each edited value is an update, or holds the change.
+
+use super::*;
+
+const NO_UPDATE: &str = "is not a version update";
+
+fn variable(name: &str, value: &str) -> String {
+    let env = format!("env: [{{name: {name}, value: '{value}'}}]");
+    deployment("web", &["image: web:1", &env])
+}
+
+fn widget(spec: &str) -> String {
+    format!(
+        "apiVersion: example.org/v1\nkind: Widget\nmetadata: {{name: a, namespace: default}}\n\
+         spec: {{{spec}}}\n"
+    )
+}
+
+const WIDGETS: &str = "externals: {crdGroups: [example.org]}";
+
+fn generated(generator: &str, content: &str) -> String {
+    format!(
+        "{}=== apps/kustomization.yaml\nnamespace: default\nresources: [all.yaml]\n\
+         {generator}: [{{name: setup, files: [setup.sh]}}]\n=== apps/setup.sh\n{content}\n",
+        config_map("a", "")
+    )
+}
+
+#[test]
+fn a_version_is_found_wherever_it_is() {
+    for files in [
+        variable("PLUGIN", "VERSION"),
+        variable(
+            "FROM",
+            "https://example.org/tool/vVERSION/tool_VERSION_amd64.tar.gz",
+        ),
+        config_map("a", "plugins: 'clock 3.1.0, pie VERSION'"),
+        widget("nodes: [{name: a, version: 1.0.0}, {name: b, version: VERSION}]")
+            + &config(WIDGETS),
+        generated(
+            "configMapGenerator",
+            "set -e\npip install tool==VERSION\nexit",
+        ),
+    ] {
+        let to = |version: &str| files.replace("VERSION", &format!("«1.4.0|{version}»"));
+        assert_passes(&to("1.4.1"));
+        assert_held(&to("1.3.9"), "is a downgrade");
+
+        let held = assert_held(&to("2.0.0"), "is a major version");
+        assert_eq!(held.rules("findings"), ["FL-D041"], "{}", held.markdown);
+        assert_eq!(held.json["updates"][0]["size"], "major");
+    }
+}
+
+#[test]
+fn a_short_number_is_a_version_only_by_its_name() {
+    assert_passes(&variable("TOOL_VERSION", "«1.5|1.6»"));
+    assert_held(&variable("PG_MAJOR", "«17|18»"), "is a major version");
+
+    for value in [
+        "«1.5|1.6»",
+        "«1.5Gi|1.6Gi»",
+        "«192.0.2.1|192.0.2.2»",
+        "«info|debug»",
+    ] {
+        assert_held(&variable("SETTING", value), NO_UPDATE);
+    }
+}
+
+#[test]
+fn an_update_explains_no_edit_beside_it() {
+    for (data, note) in [
+        ("tool: «1.4.0|1.4.1», mode: «a|b»", "it edits data.mode"),
+        ("tool: «1.4.0|1.4.1, mode: b»", "it adds data.mode"),
+        ("tool: «1.4.0, mode: a|1.4.1»", "it removes data.mode"),
+        (
+            "url: «a.example.org/v1.4.0|b.example.org/v1.4.1»",
+            "it edits data.url",
+        ),
+        (
+            "url: «a1.example.org/v1.4.0|a2.example.org/v1.4.1»",
+            "it edits data.url",
+        ),
+    ] {
+        assert_held(&config_map("a", data), NO_UPDATE).says(note);
+    }
+
+    let added = format!("{}«|{}»", config_map("a", ""), config_map("b", ""));
+    assert_held(&added, NO_UPDATE).says("it adds a document");
+    let reordered = deployment("web", &["image: web:1", "args: [«a, b|b, a»]"]);
+    assert_held(&reordered, NO_UPDATE);
+}
+
+#[test]
+fn comments_and_files_outside_the_cluster_need_no_explanation() {
+    let manifest = config_map("a", "«a: b, c: d|c: 'd', a: b»") + "# «old|new»\n";
+    assert_passes(&(manifest + "=== docs/tools.txt\ntool «1.0.0|2.0.0»\n"));
+}
+
+#[test]
+fn an_approval_ends_with_a_further_edit_to_its_file() {
+    let held = assert_held(&config_map("a", "mode: «a|b»"), NO_UPDATE);
+    let further = config_map("a", "mode: «a|b»") + &config_map("b", "mode: «a|c»");
+    assert!(review(&repository(&further), accepting(automerge(), &held.words())).fails);
+}
+
+#[test]
+fn the_setting_holds_only_edits_that_look_like_versions() {
+    let outcome = |data: &str| {
+        plain_review(&(repository(&config_map("a", data)) + &config("updates: {automerge: true}")))
+    };
+    outcome("replicas: '«1|2»'").assert(Verdict::Safe, false);
+    outcome("mode: «a|b», tool: «1.4.0|1.4.1»").assert(Verdict::Safe, false);
+    outcome("«|mode: b, »tool: «1.4.0|2.0.0»").assert(Verdict::Check, true);
+}
+
+#[test]
+fn no_part_of_a_secret_is_shown_as_a_version() {
+    let value = "«open-1.4.0|open-73.19.5» sesame";
+    let secret = format!(
+        "apiVersion: v1\nkind: Secret\nmetadata: {{name: a, namespace: default}}\n\
+         stringData:\n  password: {value}\n"
+    );
+
+    for files in [secret, generated("secretGenerator", value)] {
+        let held = assert_held(&files, NO_UPDATE);
+        assert!(!held.json.to_string().contains("73.19"), "{:#}", held.json);
+    }
+}
+
+#[test]
+fn an_image_outside_a_container_is_looked_up() {
+    let image = "registry.example.org/tool:«1.4.0|1.4.1»";
+    for files in [
+        widget(&format!("package: '{image}'")),
+        variable("WORKER", image),
+        deployment(
+            "web",
+            &["image: web:1", &format!("args: ['--worker={image}']")],
+        ),
+    ] {
+        assert_held(&(files.clone() + &config(WIDGETS)), "was not checked");
+        assert_passes(&(files + &with_images(WIDGETS, &["tool:1.4.0", "tool:1.4.1"])));
+    }
+}
+
+#[test]
+fn a_new_version_of_flux_brings_its_manifests() {
+    let manifests = |version: &str| {
+        format!(
+            "# Flux Version: «v2.8.0|{version}»\napiVersion: v1\nkind: ConfigMap\n\
+             metadata: {{name: a, namespace: default, labels: {{app.kubernetes.io/part-of: flux}}}}\n\
+             data: {{mode: «a|b»}}\n"
+        )
+    };
+
+    assert_passes(&manifests("v2.8.1"));
+    assert_held(&manifests("v2.8.0"), NO_UPDATE);
+    assert_held(
+        &(manifests("v2.8.1") + &config_map("b", "mode: «a|b»")),
+        NO_UPDATE,
+    );
+}
