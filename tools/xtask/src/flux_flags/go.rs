@@ -26,8 +26,9 @@ struct Reader<'a> {
 pub fn settings(modules: &mut Modules, controller: &Module) -> Result<BTreeSet<Setting>, String> {
     let main = modules
         .read(controller, "cmd", "main.go")
-        .or_else(|_| modules.read(controller, "", "main.go"))?;
-    let features = if main.contains(".SupportedFeatures(") {
+        .or_else(|_| modules.read(controller, "", "main.go"))?
+        .replace("flag.CommandLine.", "flag.");
+    let features = if main.contains("SupportedFeatures(") {
         Some(modules.read(controller, "internal/features", ".go")?)
     } else {
         None
