@@ -51,3 +51,8 @@ pub fn value_contains(violation: &Violation, text: &str) -> bool {
         .as_ref()
         .is_some_and(|value| value.contains(text))
 }
+
+/// Iterates over the `apiVersion` and name of the kinds in all releases of Flux.
+pub fn flux_kinds() -> impl Iterator<Item = (&'static str, &'static str)> {
+    crate::table::FLUX.kinds()
+}

@@ -125,24 +125,12 @@ fn artifact_generators_follow_their_release() {
         validate(api_version, "ArtifactGenerator", minor, false, spec)
     };
     assert_eq!([7, 8, 9, 10].map(|minor| found(minor).len()), [2, 2, 0, 0]);
-    assert!((4..=9).all(|minor| FluxRelease(minor).has_table()));
+    assert!((4..=10).all(|minor| FluxRelease(minor).has_table()));
 }
 
 #[test]
 fn a_schema_that_stands_in_is_uncertain() {
     for (api_version, kind, spec, expected) in [
-        (
-            "notification.toolkit.fluxcd.io/v1",
-            "Provider",
-            "type: slak",
-            "did you mean `slack`?",
-        ),
-        (
-            "notification.toolkit.fluxcd.io/v1",
-            "Provider",
-            "type: slack, channel: 1",
-            "expected string",
-        ),
         (
             "image.toolkit.fluxcd.io/v1",
             "ImageRepository",
@@ -159,5 +147,16 @@ fn a_schema_that_stands_in_is_uncertain() {
         let found = validate(api_version, kind, 10, false, spec);
         assert_reports(&found, expected);
         assert!(found.iter().all(|violation| violation.version_dependent));
+    }
+}
+
+#[test]
+fn alerts_lose_their_summary_in_v1() {
+    let spec = "providerRef: {name: a}, eventSources: [{kind: Bucket, name: a}], summary: a";
+    for (version, expected) in [("v1beta3", ""), ("v1", "summary")] {
+        let api_version = format!("notification.toolkit.fluxcd.io/{version}");
+        let found = validate(&api_version, "Alert", 10, false, spec);
+        assert_reports(&found, expected);
+        assert!(found.iter().all(|violation| !violation.version_dependent));
     }
 }
