@@ -80,6 +80,11 @@ pub mod internal {
     pub use crate::cache::{Unstored, evict, retained, summaries};
     pub use crate::entrypoint::owners::{Scanned, owners};
     pub use crate::inputs::mirror::{CopyOrigin, open_index};
+    pub use crate::objects::controllers::arguments::{ArgumentFault, BadArgument};
+    pub use crate::objects::controllers::{
+        Argument, Process, configured as configured_processes, defined_by as processes_of_object,
+        from_values as processes_of_values,
+    };
     pub use crate::release::chart::{ChartFile, ChartPart, Manual};
     pub use crate::release::compose::effects::{
         Charts, Derived, Layer, LivePair, LiveRelease, LiveReleases, Mixture, Probe, Published,

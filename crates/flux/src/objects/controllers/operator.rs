@@ -9,10 +9,12 @@ use kustomize::label_selector::LabelSelector;
 use model::Flags;
 use yaml::{FileId, Node};
 
-use super::{CONTROLLERS, KUSTOMIZE, Origin, Process, SOURCE, manager, push_all};
+use super::{CONTROLLERS, CORE, HELM, KUSTOMIZE, Origin, Process, SOURCE, manager};
 use crate::objects::spec::items;
 
 const ARGS: &str = "/spec/template/spec/containers/0/args";
+const IMAGE: &str = "/spec/template/spec/containers/0/image";
+const REPLACED_IMAGE: &str = "a patch replaces the controller's image";
 
 /// A Deployment that the operator creates.
 #[derive(Clone, Copy)]
@@ -28,34 +30,60 @@ pub(super) fn processes(spec: &Node, origin: Origin) -> Vec<Process> {
     // Shards come first, so the main process receives the objects that none of them selects.
     for shard in shards.map(Some).chain([None]) {
         for controller in CONTROLLERS {
-            let mut flags = Flags::new(origin == Origin::Instance);
+            let mut process = Process::new(origin, controller, origin == Origin::Instance);
+            process.is_flux = is_component(spec, controller);
+            let has_shards = controller != "notification-controller";
+            if (!process.is_flux && !CORE.contains(&controller)) || (shard.is_some() && !has_shards)
+            {
+                continue;
+            }
+
+            let flags = &mut process.flags;
             if let Some(shard) = shard {
                 let key = spec.str_at(&["sharding", "key"]);
                 let key = key.unwrap_or("sharding.fluxcd.io/key");
                 flags.push(&eco_format!("--watch-label-selector={key}={shard}"));
             }
             if controller != SOURCE {
-                add_profiles(spec, controller, &mut flags);
+                add_profiles(spec, controller, flags);
             }
 
             for patch in items(spec.path(&["kustomize", "patches"])) {
-                if apply(patch, Deployment { controller, shard }, &mut flags).is_none() {
-                    flags.mark_incomplete();
+                if apply(patch, Deployment { controller, shard }, &mut process).is_none() {
+                    mark_unknown_edit(&mut process);
                 }
             }
 
-            processes.push(Process {
-                origin,
-                controller,
-                flags,
-            });
+            processes.push(process);
         }
     }
 
     processes
 }
 
+/// Whether the `spec` of a FluxInstance may install a controller.
+pub(crate) fn is_component(spec: &Node, controller: &str) -> bool {
+    let mut names = items(spec.get("components"))
+        .filter_map(Node::as_str)
+        .peekable();
+    if names.peek().is_none() {
+        return schema::DEFAULT_FLUX_CONTROLLERS.contains(&controller);
+    }
+    names.any(|name| name == controller || yaml::unknown::contains(name))
+}
+
 fn add_profiles(spec: &Node, controller: &str, flags: &mut Flags) {
+    let is_multitenant = spec
+        .path(&["cluster", "multitenant"])
+        .and_then(Node::as_bool)
+        == Some(true);
+    if is_multitenant {
+        flags.push("--no-cross-namespace-refs=true");
+    }
+    if !matches!(controller, KUSTOMIZE | HELM) {
+        return;
+    }
+
     let size = match spec.str_at(&["cluster", "size"]) {
         Some("small") => Some((5, 10)),
         Some("medium") => Some((10, 5)),
@@ -67,15 +95,10 @@ fn add_profiles(spec: &Node, controller: &str, flags: &mut Flags) {
         flags.push(&eco_format!("--requeue-dependency={seconds}s"));
     }
 
-    if spec
-        .path(&["cluster", "multitenant"])
-        .and_then(Node::as_bool)
-        == Some(true)
-    {
+    if is_multitenant {
         let account = spec.str_at(&["cluster", "tenantDefaultServiceAccount"]);
         let account = account.unwrap_or("default");
         flags.push(&eco_format!("--default-service-account={account}"));
-        flags.push("--no-cross-namespace-refs=true");
         if controller == KUSTOMIZE {
             flags.push("--no-remote-bases=true");
         }
@@ -87,8 +110,9 @@ fn add_profiles(spec: &Node, controller: &str, flags: &mut Flags) {
 }
 
 /// Applies an entry of `kustomize.patches`. Returns `None` if its effect is unknown.
-fn apply(entry: &Node, deployment: Deployment<'_>, flags: &mut Flags) -> Option<()> {
-    let patch = yaml::manifest_to_json(entry.str_at(&["patch"])?, FileId::NONE, false).ok()?;
+fn apply(entry: &Node, deployment: Deployment<'_>, process: &mut Process) -> Option<()> {
+    let source = entry.get("patch")?;
+    let patch = yaml::manifest_to_json(source.as_str()?, FileId::NONE, false).ok()?;
     let is_target = match entry.get("target").filter(|target| target.is_map()) {
         Some(target) => deployment.is_selected_by(target)?,
         None => deployment.has_name(patch.str_at(&["metadata", "name"])?)?,
@@ -97,28 +121,55 @@ fn apply(entry: &Node, deployment: Deployment<'_>, flags: &mut Flags) -> Option<
         return Some(());
     }
 
-    if let Some(arguments) = manager(&patch).and_then(|container| container.get("args")) {
-        replace(flags, arguments);
+    if let Some(container) = manager(&patch) {
+        if let Some(arguments) = container.get("args") {
+            replace(process, arguments, source);
+        }
+        if container.get("image").is_some() {
+            process.doubt = Some(REPLACED_IMAGE);
+        }
     }
 
     for operation in patch.items() {
-        let Some(index) = operation.str_at(&["path"])?.strip_prefix(ARGS) else {
+        let path = operation.str_at(&["path"])?;
+        if path == IMAGE {
+            process.doubt = Some(REPLACED_IMAGE);
+        }
+        let Some(index) = path.strip_prefix(ARGS) else {
             continue;
         };
+
         match (operation.str_at(&["op"])?, index) {
-            ("add" | "replace", "") => replace(flags, operation.get("value")?),
-            ("add" | "replace", _) => flags.push(operation.get("value")?.text()?),
+            ("add" | "replace", "") => replace(process, operation.get("value")?, source),
+            ("add", _) => process.push(operation.get("value")?.text()?, source),
+            ("replace", _) => {
+                doubt_arguments(process);
+                process.push(operation.get("value")?.text()?, source);
+            }
             ("test", _) => {}
-            _ => flags.mark_incomplete(),
+            _ => mark_unknown_edit(process),
         }
     }
 
     Some(())
 }
 
-fn replace(flags: &mut Flags, arguments: &Node) {
-    *flags = Flags::new(flags.is_complete());
-    push_all(flags, arguments);
+fn replace(process: &mut Process, arguments: &Node, source: &Node) {
+    process.flags = Flags::new(process.flags.is_complete());
+    process.arguments.clear();
+    process.push_all(arguments, Some(source));
+}
+
+fn mark_unknown_edit(process: &mut Process) {
+    process.flags.mark_incomplete();
+    doubt_arguments(process);
+}
+
+/// Accounts for an edit by position. The positions depend on the operator's own arguments.
+fn doubt_arguments(process: &mut Process) {
+    for argument in &mut process.arguments {
+        argument.doubt = Some("a later patch may remove the argument");
+    }
 }
 
 impl Deployment<'_> {
@@ -155,7 +206,7 @@ impl Deployment<'_> {
 }
 
 /// Matches a field of a patch target, which is empty or an anchored regular expression.
-fn matches(pattern: &str, text: &str) -> Option<bool> {
+pub(crate) fn matches(pattern: &str, text: &str) -> Option<bool> {
     // Most patterns are a list of names, which needs no compiling.
     let names = pattern
         .strip_prefix('(')
