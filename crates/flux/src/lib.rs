@@ -85,6 +85,7 @@ pub mod internal {
         Argument, Process, configured as configured_processes, defined_by as processes_of_object,
         from_values as processes_of_values,
     };
+    pub use crate::objects::installers::Installers;
     pub use crate::release::chart::{ChartFile, ChartPart, Manual};
     pub use crate::release::compose::effects::{
         Charts, Derived, Layer, LivePair, LiveRelease, LiveReleases, Mixture, Probe, Published,

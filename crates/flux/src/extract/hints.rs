@@ -30,9 +30,17 @@ pub(super) fn from_object(object: &Object) -> FluxHints {
         return FluxHints::default();
     }
     let version = object.label("app.kubernetes.io/version");
+
+    // The flux2 chart omits the `v`. Other charts put a version of their own into the label.
+    let chart = object.label("helm.sh/chart").unwrap_or_default();
+    let prefix = if chart.starts_with("flux2-2.") {
+        "2."
+    } else {
+        "v2."
+    };
     FluxHints {
         version: version
-            .filter(|version| version.starts_with("v2.") || version.starts_with("v0."))
+            .filter(|version| version.starts_with(prefix) || version.starts_with("v0."))
             .map(EcoString::from),
         strict: None,
     }

@@ -38,6 +38,8 @@ pub(crate) struct Definitions {
     pub used_apis: Vec<String>,
     /// The Flux version and feature gates.
     pub flux: FluxHints,
+    /// The objects that imply a Flux version.
+    pub installers: crate::objects::installers::Installers,
     /// Flux controllers.
     pub controllers: Vec<crate::objects::controllers::Process>,
     /// Unsupported features.
@@ -99,6 +101,7 @@ impl Definitions {
             self.add_instance(instance);
         }
         self.flux.or(&hints::from_object(object));
+        self.installers.add(object);
         self.unsupported.extend(unsupported::check(object));
     }
 

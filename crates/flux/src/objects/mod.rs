@@ -4,6 +4,7 @@ pub(crate) mod apis;
 pub(crate) mod artifact_generator;
 pub(crate) mod controllers;
 pub(crate) mod flux_version;
+pub(crate) mod installers;
 pub(crate) mod instance;
 pub(crate) mod source;
 pub(crate) mod spec;

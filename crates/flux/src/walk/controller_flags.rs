@@ -6,19 +6,25 @@ use model::{HelmReleaseSpec, Spec, State};
 use yaml::Node;
 
 use crate::objects::controllers;
+use crate::objects::installers::Installers;
 use crate::objects::values::{Values, ValuesSource};
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::{Walk, reachable};
 
 impl Walk<'_> {
-    /// Updates the flags from the rendered objects, and from the values of unrendered charts.
+    /// Updates the flags and the Flux version from the rendered objects, and from the values of
+    /// unrendered charts.
     pub(super) fn read_controller_flags(&mut self) {
+        let mut installers = Installers::default();
         let unrendered: Vec<_> = {
             let values = LazyCell::new(|| self.values());
             reachable(&self.slots)
                 .filter_map(|slot| {
                     let spec = unrendered_flux_release(slot)?;
                     let merged = merged_values(slot, spec, &values)?;
+                    if slot.target_cluster.is_empty() {
+                        installers.add_values(&merged);
+                    }
                     Some((&slot.target_cluster, controllers::from_values(&merged)))
                 })
                 .collect()
@@ -41,10 +47,12 @@ impl Walk<'_> {
             .hints
             .strict
             .or(flags.gate("StrictPostBuildSubstitutions"));
+
+        self.resolve_flux_version(installers);
     }
 }
 
-/// Returns the spec of an unrendered release that has `valuesFrom` and is named after Flux.
+/// Returns the spec of an unrendered release that is named after Flux.
 fn unrendered_flux_release(slot: &Slot) -> Option<&HelmReleaseSpec> {
     let (Spec::HelmRelease(spec), State::Opaque(_)) = (&slot.spec, &slot.state) else {
         return None;
@@ -58,7 +66,7 @@ fn unrendered_flux_release(slot: &Slot) -> Option<&HelmReleaseSpec> {
         .into_iter()
         .flatten()
         .any(|name| name.contains("flux"));
-    (is_flux && !spec.values_from.is_empty()).then_some(&**spec)
+    is_flux.then_some(&**spec)
 }
 
 fn merged_values(slot: &Slot, spec: &HelmReleaseSpec, values: &Values<'_>) -> Option<Node> {

@@ -4,6 +4,8 @@ use ecow::{EcoString, eco_format};
 use model::{State, Versions};
 
 use crate::objects::flux_version::{self, FluxHints};
+use crate::objects::installers::Installers;
+use crate::objects::instance::flux_version::oldest_minor;
 use crate::repository::provisioning::versions::Pin;
 use crate::walk::fixpoint::{ROOT, Walk, reachable};
 use crate::walk::possible_versions;
@@ -14,6 +16,27 @@ impl Walk<'_> {
         let possible = self.possible_versions.unwrap_or_default();
         Versions::new(self.specified_kubernetes(), self.hints.version.as_deref())
             .within(possible.possible_kubernetes(), possible.possible_flux())
+    }
+
+    /// Takes the Flux version from ranges, charts and images, unless something more exact names it.
+    /// `installers` has the values of the unrendered releases.
+    pub(super) fn resolve_flux_version(&mut self, mut installers: Installers) {
+        if self.workspace.settings.flux_version.is_some() {
+            return;
+        }
+
+        let mut is_named = false;
+        for slot in reachable(&self.slots).filter(|slot| slot.target_cluster.is_empty()) {
+            installers.or(&slot.definitions.installers);
+            is_named |= slot.definitions.flux.version.is_some();
+        }
+
+        // The operator takes over the manifests of an earlier installation.
+        if (!is_named || installers.distribution.is_some())
+            && let Some(version) = installers.version()
+        {
+            self.hints.version = Some(version);
+        }
     }
 
     /// Infers the possible releases once all manifests are known. Returns whether the guess
@@ -44,7 +67,23 @@ impl Walk<'_> {
                 source.kind == id.kind && source.namespace == id.namespace && source.name == id.name
             })
         }));
-        self.possible_versions = Some(possible_versions::infer(&root, &objects));
+        let inferred = possible_versions::infer(&root, &objects);
+
+        // A range such as `>=2.8` outweighs manifests that only older releases serve.
+        let floor = self
+            .hints
+            .version
+            .as_deref()
+            .and_then(oldest_minor)
+            .unwrap_or(0);
+        let (oldest, newest) = inferred.possible_flux().into_inner();
+        let newest = if newest < floor {
+            floor.max(Versions::NEWEST_FLUX)
+        } else {
+            newest
+        };
+        self.possible_versions =
+            Some(inferred.within(inferred.possible_kubernetes(), oldest.max(floor)..=newest));
 
         let after = self.versions();
         (before.kubernetes, before.flux) != (after.kubernetes, after.flux)
