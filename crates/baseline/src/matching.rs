@@ -197,7 +197,7 @@ impl<'a> Matching<'a> {
         let renamed = with_former_root(finding);
         candidate.new.retain(|(index, member)| {
             let mut all = former_fingerprints(finding, &finding.members[*index], source_map);
-            if let Some(old) = &renamed {
+            for old in &renamed {
                 all.push(member_fingerprint(old, &old.members[*index], source_map));
                 all.extend(former_fingerprints(old, &old.members[*index], source_map));
             }
@@ -247,8 +247,10 @@ impl<'a> Matching<'a> {
         source_map: &SourceMap,
     ) -> Option<usize> {
         let all = Secrets::ALL.map(|it| it.finding(&candidate.finding, source_map));
-        let renamed = with_former_root(&candidate.finding)
-            .map(|old| Secrets::ALL.map(|it| it.finding(&old, source_map)));
+        let renamed: Vec<_> = with_former_root(&candidate.finding)
+            .iter()
+            .map(|old| Secrets::ALL.map(|it| it.finding(old, source_map)))
+            .collect();
         let entries = all
             .iter()
             .chain(renamed.iter().flatten())
@@ -274,7 +276,7 @@ impl<'a> Matching<'a> {
             return;
         };
         let mut all = build_fingerprints(finding, first, source_map).to_vec();
-        if let Some(old) = with_former_root(finding) {
+        for old in with_former_root(finding) {
             all.extend(build_fingerprints(&old, first, source_map));
         }
         let entry = all.iter().find_map(|old| self.builds.get(old.as_str()));

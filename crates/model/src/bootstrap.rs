@@ -67,6 +67,12 @@ pub enum Provision {
     Unbuilt(crate::ComponentId, Box<Provision>),
     /// The root itself: the user has named this entrypoint. It precedes all other facts.
     Entrypoint,
+    /// The root itself, to which earlier releases gave this name.
+    #[doc(hidden)]
+    FormerRoot(crate::ComponentKey),
+    /// Whatever is in this directory, if someone has applied the file's Kustomization by hand.
+    #[doc(hidden)]
+    UnlistedKustomization(EcoString),
 }
 
 /// The way in which a [`Provision`] reaches the cluster.
@@ -81,4 +87,7 @@ pub enum FactOrigin {
     Unreached,
     /// It does not: its manifest is among those of Flux, but no kustomization lists it.
     Omitted,
+    /// The root of another entrypoint applies it, possibly to the same cluster.
+    #[doc(hidden)]
+    SiblingRoot,
 }

@@ -1,19 +1,29 @@
 //! The name that an implied root had in earlier releases, which configuration may still use.
 
-use crate::{ComponentKey, RenderedEntrypoint};
-
-/// The name of every implied root in earlier releases.
-pub const FORMER_ROOT: &str = "flux-system/flux-system";
+use crate::{ComponentKey, Provision, RenderedEntrypoint};
 
 /// The names of an implied root if an ordinary Kustomization is called `flux-system`.
-pub const RENAMED_ROOTS: [&str; 2] = ["flux-system/root", "flux-system/entrypoint"];
+const RENAMED_ROOTS: [&str; 2] = ["flux-system/root", "flux-system/entrypoint"];
 
-/// Whether a component is an implied root that was once called [`FORMER_ROOT`].
-pub fn is_renamed_root(rendered: &RenderedEntrypoint, key: &ComponentKey) -> bool {
-    let Some(root) = rendered.components.first() else {
-        return false;
-    };
+/// Returns the name that earlier releases gave to a component, if it is a root and had another.
+pub fn former_root(rendered: &RenderedEntrypoint, key: &ComponentKey) -> Option<ComponentKey> {
+    let root = rendered
+        .components
+        .first()
+        .filter(|root| root.key == *key)?;
 
-    // A root that a manifest defines has always had the name in that manifest.
-    root.key == *key && root.span().is_none() && RENAMED_ROOTS.contains(&key.to_string().as_str())
+    if root.span().is_none() && RENAMED_ROOTS.contains(&key.to_string().as_str()) {
+        return Some(ComponentKey {
+            name: "flux-system".into(),
+            ..key.clone()
+        });
+    }
+
+    rendered
+        .bootstrap_facts
+        .iter()
+        .find_map(|fact| match &fact.provides {
+            Provision::FormerRoot(former) => Some(former.clone()),
+            _ => None,
+        })
 }

@@ -83,7 +83,7 @@ pub mod internal {
         ValuesLayer, all_effective_values, at_target_path, effective_values, merge_mappings,
         merge_values, secret_value,
     };
-    pub use crate::former_root::{FORMER_ROOT, RENAMED_ROOTS, is_renamed_root};
+    pub use crate::former_root::former_root;
     pub use crate::ignored::{FluxChange, MarkerFault};
     pub use crate::image::matches_image;
     pub use crate::lease::Lease;

@@ -81,8 +81,10 @@ impl ComponentIndex {
                 let name = eco_format!("{}", component.key);
                 index.by_display_name.entry(name).or_default().push(at);
 
-                if model::internal::is_renamed_root(world, &component.key) {
-                    let former = model::internal::FORMER_ROOT.into();
+                if let Some(former) = model::internal::former_root(world, &component.key)
+                    && former != component.key
+                {
+                    let former = eco_format!("{former}");
                     index.by_display_name.entry(former).or_default().push(at);
                 }
             }

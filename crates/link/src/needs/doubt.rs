@@ -60,6 +60,28 @@ impl Linked<'_> {
         (is_unmanaged && self.lacks_crd(need)).then_some(Doubt::OutsideOperator)
     }
 
+    /// Looks for a Kustomization that no build lists, and whose directory has the omitted `file`.
+    /// Once it is applied by hand, it keeps reconciling.
+    pub(crate) fn unlisted_applier(&self, need: Need<'_>, file: &str) -> Option<Doubt> {
+        // A reference to a Flux object that is left out usually points at a disabled application.
+        if self.config.strict || need.item.is_flux() {
+            return None;
+        }
+
+        self.world.bootstrap_facts.iter().find_map(|fact| {
+            let Provision::UnlistedKustomization(directory) = &fact.provides else {
+                return None;
+            };
+            let is_inside = file.strip_prefix(directory.as_str())?.starts_with('/');
+
+            // A directory that a known component builds evidently leaves the file out.
+            let mut paths = self.world.components.iter().filter_map(Component::path);
+            let is_same =
+                |path: &EcoString| directory == path.trim_start_matches("./").trim_matches('/');
+            (is_inside && !paths.any(is_same)).then(|| Doubt::AppliedByHand(fact.file.clone()))
+        })
+    }
+
     /// Whether a missing Kustomization has the name of a HelmRelease beside it.
     fn names_release(&self, need: Need<'_>) -> bool {
         let key = component_key(need.item).filter(|key| key.kind == ComponentKind::Kustomization);

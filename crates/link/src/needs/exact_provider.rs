@@ -190,6 +190,9 @@ fn from_fact(fact: &BootstrapFact) -> ProviderEvidence {
         (Provision::Chart(name), _) => eco_format!("`{name}` is installed outside Flux"),
         (Provision::Bundle(_), _) => "the project's manifests are applied outside Flux".into(),
         (_, FactOrigin::RootFile) => "applied together with the root Kustomization".into(),
+        (_, FactOrigin::SiblingRoot) => {
+            "applied by another root, which may share the cluster".into()
+        }
         (_, FactOrigin::Unreached) => "defined in a file that Flux does not apply".into(),
         _ => "created outside Flux".into(),
     };

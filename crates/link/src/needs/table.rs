@@ -367,9 +367,10 @@ impl Linked<'_> {
                 .doubt(need, case.is_in_outside_namespace)
                 .or_else(|| self.may_be_hand_made(need).then_some(Doubt::HandMade))?,
             // A wrong root makes every manifest look omitted. A typo is evidence even so.
-            Gap::Slip(Slip::Omitted(_) | Slip::Namespace(_)) => {
-                self.doubt(need, case.is_in_outside_namespace)?
-            }
+            Gap::Slip(Slip::Omitted(file)) => self
+                .doubt(need, case.is_in_outside_namespace)
+                .or_else(|| self.unlisted_applier(need, file))?,
+            Gap::Slip(Slip::Namespace(_)) => self.doubt(need, case.is_in_outside_namespace)?,
             _ => return None,
         };
 

@@ -68,6 +68,8 @@ pub enum Doubt {
     OutsideOperator,
     /// It is a Secret or ConfigMap that only pods read.
     HandMade,
+    /// This file has a Kustomization that would apply it, and that no build lists.
+    AppliedByHand(EcoString),
 }
 
 /// The decision on a resource that nothing provides.

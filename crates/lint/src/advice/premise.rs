@@ -46,6 +46,9 @@ fn describe(doubt: &Doubt, linked: &Linked<'_>) -> EcoString {
         Doubt::Workload(at) => eco_format!("a workload of `{}` may create it", linked.name(*at)),
         Doubt::OutsideNamespace => "whatever creates its namespace may create it too".into(),
         Doubt::OutsideOperator => "whatever installs its CRD may create it too".into(),
+        Doubt::AppliedByHand(file) => {
+            eco_format!("the Kustomization in `{file}` creates it, if that was applied by hand")
+        }
         Doubt::HandMade => "such objects are often created outside Git".into(),
     }
 }

@@ -3,10 +3,11 @@
 //! Baselines of that time are matched with them. They are only hashed, and never stored or shown.
 
 use std::cmp::Reverse;
+use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::redact::MASK;
-use model::internal::{FORMER_ROOT, RENAMED_ROOTS, is_renamed_root};
+use model::internal::former_root;
 use model::{Component, ComponentKey, Identity, Problem, RenderedEntrypoint};
 use yaml::Span;
 
@@ -74,32 +75,94 @@ pub(crate) fn former_build(component: &Component, first: &Problem) -> Option<For
     })))
 }
 
-/// Returns a finding with the name that an implied root once always had, if it involves one with
-/// another name. An ordinary Kustomization with such a name counts as renamed too.
-pub fn with_former_root(finding: &Finding) -> Option<Finding> {
-    let is_renamed = |key: &ComponentKey| RENAMED_ROOTS.contains(&key.to_string().as_str());
-    if !finding.components.iter().any(is_renamed) {
-        return None;
-    }
+/// A root that earlier releases assumed, or knew by another name.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RenamedRoot {
+    current: ComponentKey,
+    former: ComponentKey,
+    /// Its `targetNamespace`, which the assumed root did not give to its objects.
+    target: Option<EcoString>,
+}
 
-    let restore = |key: &mut ComponentKey| {
-        if is_renamed(key) {
-            key.name = "flux-system".into();
-        }
+/// Records in each finding of an entrypoint that its root had another name, if it had one.
+pub(crate) fn record_renamed_root(findings: &mut [Finding], rendered: &RenderedEntrypoint) {
+    let Some(root) = rendered.components.first() else {
+        return;
     };
-    let mut former = finding.clone();
-    former.components.iter_mut().for_each(restore);
+    let Some(former) = former_root(rendered, &root.key) else {
+        return;
+    };
 
-    for member in &mut former.members {
-        member.component.iter_mut().for_each(restore);
-        let mut names: Vec<&str> = member.key.split('\n').collect();
-        for name in names.iter_mut().filter(|it| RENAMED_ROOTS.contains(it)) {
-            *name = FORMER_ROOT;
+    let renamed = Arc::new(RenamedRoot {
+        current: root.key.clone(),
+        former,
+        target: root.namespace_override().cloned(),
+    });
+    for member in findings.iter_mut().flat_map(|it| &mut it.members) {
+        member.record.renamed_root = Some(renamed.clone());
+    }
+}
+
+/// Returns the forms that a finding may have had while its root had another name.
+pub fn with_former_root(finding: &Finding) -> Vec<Finding> {
+    let mut members = finding.members.iter();
+    let Some(root) = members.find_map(|member| member.record.renamed_root.as_ref()) else {
+        return Vec::new();
+    };
+
+    let mut forms = vec![root.restore(finding, None)];
+    if let Some(target) = &root.target {
+        forms.push(root.restore(finding, Some(target)));
+    }
+    forms
+}
+
+impl RenamedRoot {
+    /// Returns a finding with the root's former name, and without the namespace `unset`.
+    fn restore(&self, finding: &Finding, unset: Option<&EcoString>) -> Finding {
+        let restore_component = |key: &mut ComponentKey| {
+            if *key == self.current {
+                *key = self.former.clone();
+            } else if Some(&key.namespace) == unset {
+                key.namespace.clear();
+            }
+        };
+        let restore_object = |object: &mut Identity| {
+            if Some(&object.namespace) == unset {
+                object.namespace.clear();
+            }
+        };
+
+        let mut former = finding.clone();
+        former.components.iter_mut().for_each(restore_component);
+        former.object.iter_mut().for_each(restore_object);
+
+        for member in &mut former.members {
+            member.component.iter_mut().for_each(restore_component);
+            member.object.iter_mut().for_each(restore_object);
+            let names = member
+                .key
+                .split('\n')
+                .map(|name| self.restore_name(name, unset));
+            member.key = names.collect::<Vec<_>>().join("\n").into();
         }
-        member.key = names.join("\n").into();
+        former
     }
 
-    Some(former)
+    fn restore_name(&self, name: &str, unset: Option<&EcoString>) -> String {
+        if name == self.current.to_string() {
+            return self.former.to_string();
+        }
+        let Some(namespace) = unset else {
+            return name.to_owned();
+        };
+
+        // An object is written as `namespace/name`, and a release as `Kind/namespace/name`.
+        match name.strip_prefix(&format!("{namespace}/")) {
+            Some(bare) => bare.to_owned(),
+            None => name.replacen(&format!("/{namespace}/"), "//", 1),
+        }
+    }
 }
 
 /// Returns the names by which configuration can refer to some components: their own, and the former
@@ -111,9 +174,7 @@ pub(crate) fn component_names<'a>(
     let mut names = Vec::new();
     for key in keys {
         names.push(key.to_string());
-        if is_renamed_root(rendered, key) {
-            names.push(FORMER_ROOT.into());
-        }
+        names.extend(former_root(rendered, key).map(|former| former.to_string()));
     }
     names
 }

@@ -5,10 +5,11 @@
 //! occurrence when findings are grouped, or split again. Only `compat` reads or writes it.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use ecow::EcoString;
 
-use super::former::Former;
+use super::former::{Former, RenamedRoot};
 use super::message::Original;
 use super::placement::{self, Placement};
 use crate::finding::{Affected, Diagnostic, Extent, Fixability, Proposal};
@@ -26,6 +27,7 @@ pub(crate) struct Record {
     /// Whether the diagnostic has a subject. Only its first member records that.
     pub(super) has_subject: bool,
     pub(super) former: Option<Former>,
+    pub(super) renamed_root: Option<Arc<RenamedRoot>>,
     pub(super) placement: Option<Placement>,
 }
 

@@ -12,6 +12,7 @@ use yaml::SourceMap;
 
 use crate::advice::fix;
 use crate::checks::validation_pass;
+use crate::compat::former::record_renamed_root;
 use crate::finding::Diagnostic;
 use crate::framework::grouping::group_all;
 use crate::framework::properties::properties;
@@ -218,10 +219,11 @@ pub fn check_ungrouped(linked: &Linked<'_>, options: &CheckOptions<'_>) -> Check
         suppressions.prefer_permanent(removed);
     }
 
-    let findings = diagnostics
+    let mut findings: Vec<_> = diagnostics
         .into_par_iter()
         .map(|diagnostic| publish(diagnostic, options))
         .collect();
+    record_renamed_root(&mut findings, linked.world);
     let suppressed = suppressed
         .into_par_iter()
         .map(|removed| Suppressed {

@@ -20,6 +20,7 @@ use yaml::SourceMap;
 
 use crate::heuristics::manifests;
 use crate::heuristics::{example, script};
+use crate::objects::spec::KUSTOMIZE_GROUP;
 use crate::repository::build_inputs::{BuildInputs, is_yaml};
 use crate::repository::unreached::common_prefix_len;
 use paths::{Layout, Role};
@@ -161,6 +162,10 @@ fn search_text(file: &EcoString, unreached: &str, role: Role, text: &str) -> Sea
         found.extend(locate(stand_ins.collect(), file, FactOrigin::Unreached));
     }
 
+    if role == Role::Omitted && text.contains(KUSTOMIZE_GROUP) {
+        found.extend(locate(unlisted_paths(text), file, FactOrigin::Omitted));
+    }
+
     // A manifest that is meant for Flux does not set up this cluster.
     if role != Role::Omitted {
         let settings = platforms::search(text, role == Role::Readme);
@@ -173,6 +178,18 @@ fn search_text(file: &EcoString, unreached: &str, role: Role, text: &str) -> Sea
     }
 
     Searched { found, applies }
+}
+
+/// Returns the directories that the Flux Kustomizations in a text would apply.
+fn unlisted_paths(text: &str) -> Vec<(u32, Provision)> {
+    let documents = yaml::parse(text, yaml::FileId::NONE, &yaml::Limits::MANIFEST);
+    documents
+        .unwrap_or_default()
+        .iter()
+        .filter(|node| node.str_at(&["kind"]) == Some("Kustomization"))
+        .filter_map(|node| vfs::normalize(node.str_at(&["spec", "path"])?).ok())
+        .map(|path| (1, Provision::UnlistedKustomization(path)))
+        .collect()
 }
 
 impl Search<'_> {
