@@ -87,6 +87,15 @@ impl Configuration {
         is_written || self.extensions.rules.lists(id, name)
     }
 
+    /// Iterates over the entrypoints that have `roots`, each with those files, as they are written.
+    pub fn roots(&self) -> impl Iterator<Item = (&str, &[String])> {
+        self.extensions
+            .entrypoints
+            .iter()
+            .filter(|entrypoint| !entrypoint.roots.is_empty())
+            .map(|entrypoint| (entrypoint.path.as_str(), entrypoint.roots.as_slice()))
+    }
+
     /// Returns the configuration of each entrypoint that has settings of its own. `identify` maps
     /// a path as written to a key that all its spellings share.
     pub fn by_entrypoint<K: PartialEq>(

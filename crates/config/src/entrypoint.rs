@@ -51,6 +51,10 @@ pub(crate) struct Long {
     #[serde(default)]
     #[schemars(schema_with = "crate::repo_source::one_or_many_schema")]
     repo_source: Option<Many<Spanned<RepoSource>>>,
+    /// The files with the root Kustomizations that are applied to this cluster by hand, and with
+    /// their sources, relative to the repository root. Default: discovered.
+    #[serde(default)]
+    pub roots: Vec<String>,
     /// Added to the top-level `externals`.
     #[serde(default)]
     externals: Option<Externals>,
@@ -90,7 +94,11 @@ pub(crate) fn settings(document: &Node) -> Result<Vec<Long>, Error> {
                 .under_key(format!("[{index}]"))
                 .under_key("entrypoints"));
         }
-        if long.repo_source.is_some() || long.externals.is_some() || long.timing.is_some() {
+        if long.repo_source.is_some()
+            || long.externals.is_some()
+            || long.timing.is_some()
+            || !long.roots.is_empty()
+        {
             all.push(long);
         }
     }

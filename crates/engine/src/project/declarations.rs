@@ -8,6 +8,7 @@
 //! and the controllers also stay those of the base, because editing them reviews an upgrade.
 
 use config::{Config, ExternalSubstitution, Spanned};
+use ecow::EcoString;
 use flux::Settings;
 
 use crate::Project;
@@ -49,6 +50,23 @@ impl Declarations {
             return None;
         }
         Some(Settings::from_config(&self.head.shared))
+    }
+
+    /// Adds the head's manifests of roots to those of the base, unless the change creates them.
+    pub fn add_roots(&self, roots: &mut Vec<(EcoString, Vec<EcoString>)>, base: &vfs::Tree) {
+        let exists =
+            |file: &EcoString| vfs::normalize(file).is_ok_and(|it| base.probe(&it).is_some());
+
+        for (path, mut files) in self.head.roots() {
+            // The first entry of an entrypoint counts. A renamed file keeps its name in the base.
+            let position = if files.iter().all(exists) {
+                0
+            } else {
+                roots.len()
+            };
+            files.retain(exists);
+            roots.insert(position, (path, files));
+        }
     }
 
     /// Adds the head's variables to the configuration of the base, whose redactor must know them.

@@ -33,6 +33,15 @@ impl Configs {
         own.chain([&mut self.shared])
     }
 
+    /// Returns the files that are configured as the roots of each entrypoint.
+    pub fn roots(&self) -> Vec<(EcoString, Vec<EcoString>)> {
+        let roots = self.shared.roots().filter_map(|(path, files)| {
+            let files = files.iter().map(|file| file.as_str().into());
+            Some((vfs::normalize(path).ok()?, files.collect()))
+        });
+        roots.collect()
+    }
+
     /// Returns a configuration with the Secret values of all entrypoints, for the redactor.
     pub fn with_all_secrets(&self) -> Configuration {
         let mut all = self.shared.clone();

@@ -108,8 +108,10 @@ impl Project {
         };
 
         let mut configs = self.configs();
+        let mut roots = configs.roots();
         if let Some(declarations) = &self.head_declarations {
             declarations.add_variables(&mut configs);
+            declarations.add_roots(&mut roots, self.tree());
         }
 
         let mut settings = Settings {
@@ -169,6 +171,7 @@ impl Project {
             compared_secrets: Some(&options.compared_secrets),
             is_comparison: options.is_comparison,
             entrypoints: &own_settings,
+            roots: &roots,
             head_settings: head_settings.as_ref(),
         };
 

@@ -10,9 +10,10 @@ use crate::entrypoint::roots::{self, Unapplied};
 use crate::entrypoint::scan::{Manifest, SyncConfig};
 use crate::entrypoint::{
     BootstrapOrigin, Entrypoint, add_ons, implied, overlays, pair, patched, provisioned,
-    self_applied, source_of,
+    self_applied, source_of, variables,
 };
 use crate::heuristics::layout::{self, is_cluster_directory, parent};
+use crate::objects::spec::component_key;
 use crate::repository::build_inputs::is_yaml;
 use crate::repository::provisioning::roots::RootGroup;
 
@@ -153,7 +154,14 @@ fn unapplied(graph: &FileGraph<'_>, manifests: &[Manifest]) -> Vec<Candidate> {
     let mut found = Vec::new();
     let mut directories: BTreeMap<EcoString, Vec<Unapplied<'_>>> = BTreeMap::new();
     let (mut builds, mut awaits) = (FxHashMap::default(), FxHashMap::default());
+    let mut expansions = FxHashMap::default();
     for root in roots::find(graph, manifests) {
+        let shared = self_applied_by_variable(graph, &root, &mut expansions);
+        if !shared.is_empty() {
+            found.extend(shared);
+            continue;
+        }
+
         let file = &root.manifest.file;
         if let (Some(path), true) = (root.target.clone(), root.applies_itself) {
             let mut bootstrap = self_applied(&root.manifest.object, &root.manifest.sources);
@@ -218,6 +226,48 @@ fn unapplied(graph: &FileGraph<'_>, manifests: &[Manifest]) -> Vec<Candidate> {
         }
     }
 
+    found
+}
+
+/// Returns the directories that include a Kustomization, and that its path names with some values
+/// of its variables. `expansions` caches the directories of each path.
+fn self_applied_by_variable<'a>(
+    graph: &FileGraph<'_>,
+    root: &Unapplied<'a>,
+    expansions: &mut FxHashMap<&'a str, Vec<EcoString>>,
+) -> Vec<Candidate> {
+    let Manifest {
+        file,
+        object,
+        sources,
+        ..
+    } = root.manifest;
+    let (None, Some(written)) = (&root.target, object.node.str_at(&["spec", "path"])) else {
+        return Vec::new();
+    };
+
+    // Without substitution, it would overwrite its own path with the variable.
+    if object.node.path(&["spec", "postBuild"]).is_none() {
+        return Vec::new();
+    }
+    let paths = expansions
+        .entry(written)
+        .or_insert_with(|| variables::directories(graph.documents, written));
+
+    let mut found = Vec::new();
+    for path in paths.iter().cloned() {
+        if graph
+            .reach([path.clone()], Link::Includes)
+            .contains(&graph.id(file))
+        {
+            let mut bootstrap = self_applied(object, sources);
+            bootstrap.former_root = component_key(&implied(&path).kustomization);
+            found.push(Candidate {
+                definition: Some(file.clone()),
+                ..Candidate::new(Entrypoint { path, bootstrap }, Rank::SelfApplied)
+            });
+        }
+    }
     found
 }
 

@@ -6,12 +6,13 @@ use ecow::EcoString;
 use kustomize::Documents;
 use rustc_hash::FxHashSet;
 
+use crate::entrypoint::by_hand::{self, ManualRoots};
 use crate::entrypoint::candidates::{self, Candidate};
 use crate::entrypoint::file_graph::{FileGraph, Link};
 use crate::entrypoint::own_repository::path_of;
 use crate::entrypoint::scan::{Scan, SyncConfig, yaml_files};
 use crate::entrypoint::{
-    BootstrapOrigin, Entrypoint, instances, provisioned, reading, sourceignore,
+    BootstrapOrigin, Entrypoint, instances, namespace, provisioned, reading, siblings, sourceignore,
 };
 use crate::heuristics::layout;
 use crate::repository::provisioning::Provisioning;
@@ -67,6 +68,7 @@ impl Evidence {
             groups,
             imports: &self.provisioning.imports,
             clusters: &self.clusters,
+            configured_roots: &[],
         }
     }
 }
@@ -78,6 +80,8 @@ pub(crate) struct Discovery<'a> {
     imports: &'a [Import],
     candidates: &'a [Candidate],
     clusters: &'a OnceLock<Vec<Entrypoint>>,
+    /// The files that the configuration names as the roots of each entrypoint.
+    pub configured_roots: &'a [(EcoString, Vec<EcoString>)],
 }
 
 impl Discovery<'_> {
@@ -110,12 +114,43 @@ impl Discovery<'_> {
         let mut seen = FxHashSet::default();
         found.retain(|entrypoint| seen.insert(entrypoint.path.clone()));
         self.attach_other_roots(&mut found);
+        self.complete_roots(&mut found);
 
         for entrypoint in found.iter_mut().filter(|one| one.is_implied()) {
             entrypoint.bootstrap.import = self.import_of(&entrypoint.path).cloned();
         }
 
         (found, named)
+    }
+
+    /// Finds the manifests and siblings of roots that are applied by hand, and missing namespaces.
+    fn complete_roots(&self, entrypoints: &mut [Entrypoint]) {
+        let manual = ManualRoots::new(&self.graph);
+        for entrypoint in entrypoints.iter_mut() {
+            namespace::settle_root(&self.graph, entrypoint);
+            match self.configured_files(&entrypoint.path) {
+                [] => manual.adopt(entrypoint),
+                files => by_hand::configure(&self.graph, entrypoint, files),
+            }
+        }
+
+        // Siblings come from the whole repository, so that a shard finds the same ones.
+        let mut open: Vec<_> = entrypoints
+            .iter_mut()
+            .filter(|one| siblings::may_have_siblings(one))
+            .filter(|one| self.configured_files(&one.path).is_empty())
+            .collect();
+        if !open.is_empty() {
+            let mut all = self.clusters().to_vec();
+            all.iter_mut().for_each(|other| manual.adopt(other));
+            siblings::attach(&self.graph, &mut open, &all);
+        }
+    }
+
+    fn configured_files(&self, entrypoint: &str) -> &[EcoString] {
+        let mut all = self.configured_roots.iter();
+        let own = all.find(|(path, _)| path == entrypoint);
+        own.map_or(&[], |(_, files)| files)
     }
 
     /// Whether a manifest defines a root for a directory.

@@ -3,6 +3,7 @@
 
 mod add_ons;
 pub(crate) mod artifact_root;
+mod by_hand;
 mod candidates;
 pub(crate) mod discovery;
 mod file_graph;
@@ -17,13 +18,15 @@ mod provisioned;
 mod reading;
 pub(crate) mod roots;
 pub(crate) mod scan;
+mod siblings;
 mod sourceignore;
 pub(crate) mod survey;
+mod variables;
 
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
-use model::{Object, SourceKey};
+use model::{ComponentKey, Object, SourceKey};
 use yaml::Node;
 
 use crate::objects::source::definition::SourceDefinition;
@@ -58,12 +61,17 @@ impl Entrypoint {
         self.bootstrap.origin == BootstrapOrigin::Implied
     }
 
-    /// Whether a manifest in the repository is the root Kustomization, or configures it.
+    /// Whether a bootstrap manifest in the repository is the root Kustomization, or configures it.
     pub fn has_manifest(&self) -> bool {
         !matches!(
             self.bootstrap.origin,
-            BootstrapOrigin::Implied | BootstrapOrigin::Provisioned
+            BootstrapOrigin::Implied | BootstrapOrigin::Provisioned | BootstrapOrigin::ByHand
         )
+    }
+
+    /// Whether the root's whole `spec` is known, even if the rest of its cluster is not.
+    pub fn has_known_root(&self) -> bool {
+        self.has_manifest() || self.bootstrap.origin == BootstrapOrigin::ByHand
     }
 
     /// Returns the path relative to the root source's artifact.
@@ -97,6 +105,14 @@ pub(crate) struct Bootstrap {
     pub is_add_on: bool,
     /// The documented Kustomization that applies the directory after those of other repositories.
     pub import: Option<Import>,
+    /// The root's name in earlier releases, which configuration and baselines may still use.
+    pub former_root: Option<ComponentKey>,
+    /// The roots of other entrypoints that may be in the same cluster.
+    pub siblings: Vec<siblings::Sibling>,
+    /// The manifests that may define an implied root, if there are several.
+    pub ambiguous_files: Vec<EcoString>,
+    /// The configured manifests that define neither a root nor a source.
+    pub unusable_files: Vec<EcoString>,
 }
 
 /// An additional root of a cluster.
@@ -133,6 +149,8 @@ pub(crate) enum BootstrapOrigin {
     SelfApplied,
     /// A command, the configuration of a cloud extension, or a manifest that is applied by hand.
     Provisioned,
+    /// A manifest that no build includes, for a directory that is an entrypoint for other reasons.
+    ByHand,
     /// No manifest. The defaults of `flux bootstrap` are assumed.
     Implied,
 }
@@ -144,7 +162,8 @@ pub(crate) fn implied(path: &EcoString) -> Bootstrap {
         namespace: "flux-system".into(),
         name: "flux-system".into(),
     };
-    implied_from(path, primary)
+    let root = root_kustomization("flux-system", path, &primary);
+    pair(BootstrapOrigin::Implied, &root, &[])
 }
 
 /// Returns a Kustomization in `flux-system` with the defaults of `flux bootstrap`.
@@ -169,27 +188,6 @@ pub(crate) fn root_kustomization(name: &str, path: &str, source: &SourceKey) -> 
         name: name.into(),
     };
     Arc::new(flux_object(identity, spec))
-}
-
-/// Like [`implied`], but with a different source.
-fn implied_from(path: &EcoString, source: SourceKey) -> Bootstrap {
-    Bootstrap {
-        origin: BootstrapOrigin::Implied,
-        kustomization: root_kustomization("flux-system", path, &source),
-        source: RootSource {
-            key: source,
-            definition: None,
-            directory: EcoString::new(),
-            others: Vec::new(),
-        },
-        version: None,
-        unapplied_patches: None,
-        defined_at: EcoString::new(),
-        other_roots: Vec::new(),
-        stale_path: None,
-        is_add_on: false,
-        import: None,
-    }
 }
 
 /// Returns the bootstrap for a Kustomization that applies its own directory. Its source is
@@ -237,5 +235,9 @@ pub(crate) fn pair(
         stale_path: None,
         is_add_on: false,
         import: None,
+        former_root: None,
+        siblings: Vec::new(),
+        ambiguous_files: Vec::new(),
+        unusable_files: Vec::new(),
     }
 }

@@ -13,6 +13,7 @@ use yaml::Node;
 
 use crate::entrypoint::{
     Bootstrap, BootstrapOrigin, OtherRoot, RootSource, artifact_root, moved, namespace, pair,
+    variables,
 };
 use crate::heuristics::layout;
 use crate::objects::instance::Instance;
@@ -79,7 +80,7 @@ pub(crate) struct Manifest {
 }
 
 /// The default namespace of Flux.
-const DEFAULT_NAMESPACE: &str = "flux-system";
+pub(super) const DEFAULT_NAMESPACE: &str = "flux-system";
 
 /// Maximum number of files per parallel task.
 const FILES_PER_TASK: usize = 16;
@@ -230,19 +231,32 @@ impl Scan {
                     .split('/')
                     .all(|name| name == "." || layout::has_variable(name))
             {
-                let path = bootstrapped_by(&sync.file).filter(|path| !path.is_empty());
-                self.syncs
-                    .extend(path.map(|path| SyncConfig { path, ..sync }));
+                let mut paths = variables::directories(documents, &sync.path);
+                if paths.iter().any(|path| layout::contains(path, &sync.file)) {
+                    paths.retain(|path| layout::contains(path, &sync.file));
+                } else if paths.is_empty() || !sync.file.split('/').any(layout::is_shared) {
+                    paths = Vec::from_iter(bootstrapped_by(&sync.file).filter(|it| !it.is_empty()));
+                }
+                self.syncs.extend(paths.into_iter().map(|path| SyncConfig {
+                    path,
+                    ..sync.clone()
+                }));
             } else {
-                let paths = layout::expand(documents.tree(), &sync.path)
-                    .into_iter()
-                    .filter(|path| {
-                        super::overlays::kustomization(documents, path).is_some()
-                            || self
-                                .kustomizations
-                                .iter()
-                                .any(|manifest| layout::contains(path, &manifest.file))
-                    });
+                // A variable may also stand for several names, or for the whole path.
+                let mut paths = layout::expand(documents.tree(), &sync.path);
+                let defined = variables::directories(documents, &sync.path);
+                if defined.iter().any(|path| !paths.contains(path)) {
+                    paths.retain(|path| !defined.iter().any(|inner| layout::contains(path, inner)));
+                    paths.extend(defined);
+                }
+
+                let paths = paths.into_iter().filter(|path| {
+                    super::overlays::kustomization(documents, path).is_some()
+                        || self
+                            .kustomizations
+                            .iter()
+                            .any(|manifest| layout::contains(path, &manifest.file))
+                });
                 self.syncs.extend(paths.map(|path| SyncConfig {
                     path,
                     ..sync.clone()

@@ -82,6 +82,7 @@ impl Walk<'_> {
 
         if let Some(root) = components.first_mut() {
             self.report_stale_path(root);
+            self.report_unusable_files(root);
         }
 
         let slots = (0..)
@@ -123,6 +124,7 @@ impl Walk<'_> {
 
         let mut bootstrap_facts = self.unbuilt_facts(slots.clone(), &components);
         bootstrap_facts.extend(self.prerequisites(&components));
+        bootstrap_facts.extend(self.root_facts());
         bootstrap_facts.extend(lacking.into_iter().map(unfetched::fact));
 
         RenderedEntrypoint {
@@ -286,7 +288,7 @@ impl Walk<'_> {
                 root.namespace,
                 root.name
             )),
-            BootstrapOrigin::Provisioned => Some(eco_format!(
+            BootstrapOrigin::Provisioned | BootstrapOrigin::ByHand => Some(eco_format!(
                 "{} creates Kustomization {}/{} for {path}, and {source} points to this repository",
                 bootstrap.defined_at,
                 root.namespace,
@@ -325,6 +327,7 @@ impl Walk<'_> {
             .chain(template)
             .chain(pushed)
             .chain(patched)
+            .chain(self.root_assumptions())
             .chain(self.other_roots().map(|root| Assumption {
                 message: eco_format!(
                     "{} also creates {} for {} in this cluster",

@@ -16,6 +16,7 @@ mod helm_release;
 mod job_order;
 mod limits;
 mod local_copies;
+mod manual_roots;
 mod new_address;
 mod plan;
 mod possible_versions;
@@ -138,6 +139,8 @@ pub struct WalkOptions<'a> {
     pub is_comparison: bool,
     /// The entrypoints whose externals and `repo_source` differ from the shared settings.
     pub entrypoints: &'a [(EcoString, Settings)],
+    /// The files that the configuration names as the roots of each entrypoint.
+    pub roots: &'a [(EcoString, Vec<EcoString>)],
     /// The settings of the head, if this is the base of a comparison. Charts are rendered with its
     /// Kubernetes version unless this revision specifies one.
     pub head_settings: Option<&'a Settings>,
@@ -160,6 +163,7 @@ impl<'a> WalkOptions<'a> {
             compared_secrets: None,
             is_comparison: false,
             entrypoints: &[],
+            roots: &[],
             head_settings: None,
         }
     }
@@ -210,6 +214,7 @@ pub fn render_with(
         workspace,
         (scanned, options.stand_ins),
         options.directories,
+        options.roots,
         options.progress,
     );
 
@@ -225,6 +230,7 @@ fn render_workspace(
     workspace: Workspace<'_>,
     (scanned, stand_ins): (Option<&Scanned>, Option<&StandIns>),
     directories: &[EcoString],
+    roots: &[(EcoString, Vec<EcoString>)],
     progress: &(dyn Fn(Progress<'_>) + Sync),
 ) -> (Repository, Charts, FileLog) {
     let (settings, source_map) = (workspace.settings, workspace.source_map.clone());
@@ -241,9 +247,11 @@ fn render_workspace(
         return (repository, Charts::default(), FileLog::default());
     };
 
-    let (entrypoints, requested) = evidence
-        .discovery()
-        .resolve(&settings.entrypoints, directories);
+    let (entrypoints, requested) = {
+        let mut discovery = evidence.discovery();
+        discovery.configured_roots = roots;
+        discovery.resolve(&settings.entrypoints, directories)
+    };
     let defined = entrypoints.iter().filter(|one| one.has_manifest());
     let mut kept = Vec::from_iter(defined.map(|one| one.path.clone()));
     kept.extend_from_slice(&requested);

@@ -58,7 +58,7 @@ impl Walk<'_> {
             .into_iter()
             .flat_map(Node::entries)
             .filter_map(|entry| entry.key.text());
-        !self.entrypoint.has_manifest()
+        !self.entrypoint.has_known_root()
             && slot.depth == 1
             && path.contains("${")
             && !own.any(|name| path.contains(&format!("${{{name}}}")))
@@ -66,7 +66,7 @@ impl Walk<'_> {
 
     /// Sets the root's Flux object, overriding its path with the entrypoint.
     pub(super) fn define_root(&mut self, object: &Arc<Object>) {
-        let has_manifest = self.entrypoint.has_manifest();
+        let is_known = self.entrypoint.has_known_root();
         let path = self.entrypoint.path_in_source();
         let spec_path = spec::text(object.node.path(&["spec", "path"])).unwrap_or_default();
         let same = vfs::normalize(&spec_path).is_ok_and(|spec_path| spec_path == path);
@@ -77,7 +77,7 @@ impl Walk<'_> {
         }
         if let Some(slot) = self.slots.get_mut(ROOT) {
             slot.set_effective_object(node);
-            slot.object = has_manifest.then(|| object.clone());
+            slot.object = is_known.then(|| object.clone());
         }
     }
 
@@ -122,7 +122,9 @@ impl Walk<'_> {
             .clone()
             .find(|(_, object)| path_of(object).as_ref() == Some(&self.entrypoint.path));
         if let Some((_, object)) = self_applied {
-            *bootstrap = crate::entrypoint::self_applied(object, &[]);
+            let assumed =
+                std::mem::replace(bootstrap, crate::entrypoint::self_applied(object, &[]));
+            bootstrap.unusable_files = assumed.unusable_files;
             return self.replace_root(object);
         }
         let Ok(documents) = self.workspace.repository() else {

@@ -8,6 +8,7 @@ mod entrypoints;
 mod flux_changes;
 mod helm_releases;
 mod layering;
+mod manual_roots;
 mod readings;
 mod recursion;
 mod resource_sets;

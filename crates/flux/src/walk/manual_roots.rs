@@ -1,0 +1,79 @@
+//! Records what is known and assumed about roots that are applied by hand.
+
+use ecow::eco_format;
+use model::{Assumption, BootstrapFact, Component, FactOrigin, Problem, Provision, State};
+use yaml::Span;
+
+use crate::walk::fixpoint::Walk;
+
+impl Walk<'_> {
+    /// Returns the former name of the root, and a fact for each object of its siblings.
+    pub(super) fn root_facts(&self) -> Vec<BootstrapFact> {
+        let bootstrap = &self.entrypoint.bootstrap;
+        let mut facts = Vec::new();
+
+        if let Some(key) = &bootstrap.former_root {
+            facts.push(BootstrapFact {
+                provides: Provision::FormerRoot(key.clone()),
+                origin: FactOrigin::RootFile,
+                file: self.entrypoint.path.clone(),
+                line: 1,
+            });
+        }
+
+        for sibling in &bootstrap.siblings {
+            facts.extend(sibling.objects.iter().map(|object| BootstrapFact {
+                provides: Provision::Object {
+                    kind: object.identity.kind.clone(),
+                    namespace: object.identity.namespace.clone(),
+                    name: object.identity.name.clone(),
+                },
+                origin: FactOrigin::SiblingRoot,
+                file: sibling.file.clone(),
+                line: 1,
+            }));
+        }
+        facts
+    }
+
+    /// Lists the siblings of the root, and the manifests among which discovery could not choose.
+    pub(super) fn root_assumptions(&self) -> Vec<Assumption> {
+        let bootstrap = &self.entrypoint.bootstrap;
+        let mut messages = Vec::new();
+
+        for sibling in &bootstrap.siblings {
+            messages.push(eco_format!(
+                "the root of {} may share this cluster, so its objects exist",
+                sibling.path
+            ));
+        }
+        if !bootstrap.ambiguous_files.is_empty() {
+            messages.push(eco_format!(
+                "several manifests may be the root, so none is used; name one of {} in `entrypoints[].roots`",
+                bootstrap.ambiguous_files.join(", ")
+            ));
+        }
+
+        let span = Span::NONE;
+        let messages = messages.into_iter();
+        messages
+            .map(|message| Assumption { message, span })
+            .collect()
+    }
+
+    /// Marks the root as incomplete if a configured manifest is missing.
+    pub(super) fn report_unusable_files(&self, root: &mut Component) {
+        for file in &self.entrypoint.bootstrap.unusable_files {
+            let what = eco_format!(
+                "`entrypoints[].roots` names `{file}`, which is missing or has no Flux Kustomization or source"
+            );
+            root.problems.push(Problem::RenderGap {
+                what: what.clone(),
+                span: Span::NONE,
+            });
+            if let State::Rendered(rendered) = &mut root.state {
+                root.state = State::Partial(std::mem::take(rendered), what);
+            }
+        }
+    }
+}
