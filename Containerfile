@@ -21,11 +21,13 @@ COPY --from=build /src/target/dist/fluxlint /$TARGETARCH/fluxlint
 
 FROM alpine:3.22 AS git
 # ssh refuses to start for a user ID without an account.
-RUN apk add --no-cache ca-certificates git openssh-client \
+RUN apk add --no-cache ca-certificates curl git openssh-client \
  && adduser -D -H -u 65532 -h /cache fluxlint \
  && install -d -o 65532 -g 65532 /cache
 ARG TARGETARCH
 COPY --from=binaries /$TARGETARCH/fluxlint /usr/local/bin/fluxlint
+# The Kyverno CLI is larger than this whole image, so only the jobs that need it download it.
+COPY packaging/install-kyverno.sh /usr/local/bin/install-kyverno
 ENV FLUXLINT_CACHE_DIR=/cache HOME=/cache
 USER 65532:65532
 WORKDIR /repo

@@ -29,6 +29,12 @@ inputs:
   allow-unproven:
     description: Whether a review passes if a changed component could not be checked.
     default: "false"
+  automerge-branches:
+    description: Prefixes of the branches that a bot merges, such as renovate/, separated by whitespace. Their pushes and pull requests get review --automerge.
+    default: ""
+  kyverno:
+    description: Whether to install a pinned release of the Kyverno CLI, which evaluates Kyverno policies.
+    default: "false"
   shard:
     description: The share of the entrypoints to check, as I/N, or as I+1/N if I counts from 0. See docs/fleets.md.
     default: ""
@@ -104,6 +110,12 @@ runs:
       with:
         path: ${{ steps.download.outputs.bin }}
         key: ${{ steps.download.outputs.source-key }}
+    - name: Install kyverno
+      if: ${{ inputs.kyverno == 'true' }}
+      shell: bash
+      env:
+        FLUXLINT_SOURCE: ${{ github.action_path }}
+      run: '"$FLUXLINT_SOURCE/packaging/github/kyverno.sh"'
     - name: Restore downloads and builds
       id: cache
       if: ${{ inputs.cache == 'true' && inputs.command != 'install' }}
@@ -128,6 +140,7 @@ runs:
         INPUT_BASE: ${{ inputs.base }}
         INPUT_ACCEPT: ${{ inputs.accept }}
         INPUT_ALLOW_UNPROVEN: ${{ inputs.allow-unproven }}
+        INPUT_AUTOMERGE_BRANCHES: ${{ inputs.automerge-branches }}
         INPUT_COMMENT: ${{ inputs.comment }}
         INPUT_COMMENT_ID: ${{ inputs.comment-id }}${{ inputs.shard && format('-{0}', inputs.shard) }}
         FLUXLINT_TOKEN: ${{ inputs.token }}

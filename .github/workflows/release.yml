@@ -125,6 +125,7 @@ jobs:
           docker run --rm --volume "$PWD/examples/platform:/repo:ro" fluxlint check --offline
           if [ "$STAGE" = git ]; then
             docker run --rm --entrypoint ssh fluxlint -G localhost >/dev/null
+            docker run --rm --entrypoint sh fluxlint -c 'install-kyverno /tmp && /tmp/kyverno version'
           fi
       - name: Push
         id: push

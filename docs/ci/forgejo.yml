@@ -25,6 +25,6 @@ jobs:
       - uses: https://SERVER/OWNER/REPO@REF
         with:
           download-from: https://SERVER/OWNER/REPO
-          command: ${{ github.event_name == 'pull_request' && 'review' || 'check' }}
+          command: ${{ (github.event.pull_request || github.ref_name != github.event.repository.default_branch) && 'review' || 'check' }}
           comment: true
           cache: true

@@ -28,6 +28,6 @@ jobs:
           persist-credentials: false
       - uses: OWNER/REPO@REF
         with:
-          command: ${{ (github.event.pull_request || github.event.merge_group) && 'review' || 'check' }}
+          command: ${{ (github.event.pull_request || github.ref_name != github.event.repository.default_branch) && 'review' || 'check' }}
           comment: true
           cache: true

@@ -9,9 +9,25 @@ check:
   variables: {GIT_DEPTH: "0"}
   script:
     - |
+      if [ "$FLUXLINT_KYVERNO" = true ]; then
+        programs="$(mktemp -d)"
+        install-kyverno "$programs"
+        export PATH="$programs:$PATH"
+      fi
       set -- check
       if [ -n "$CI_MERGE_REQUEST_IID" ]; then
         set -- review
+      elif [ -n "$CI_COMMIT_BRANCH" ] && [ "$CI_COMMIT_BRANCH" != "$CI_DEFAULT_BRANCH" ]; then
+        # A bot can merge its branch without a merge request.
+        set -- review
+        git fetch --quiet origin "+refs/heads/$CI_DEFAULT_BRANCH:refs/remotes/origin/$CI_DEFAULT_BRANCH"
+      fi
+      if [ "$1" = review ]; then
+        for prefix in $FLUXLINT_AUTOMERGE_BRANCHES; do
+          case "${CI_MERGE_REQUEST_SOURCE_BRANCH_NAME:-$CI_COMMIT_BRANCH}" in
+            "${prefix%%\**}"*) set -- review --automerge ;;
+          esac
+        done
         approvals="$(mktemp)"
         fluxlint comment --approvals >"$approvals" ||
           echo "warning: fluxlint could not read the approvals in comments, so none of them counts"

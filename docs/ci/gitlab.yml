@@ -18,6 +18,10 @@ fluxlint:
     # Without --refresh, the cache pins branches, tags and version ranges.
     # On a runner without network access, replace it with --offline.
     FLUXLINT_ARGS: --refresh
+    # Branches with one of these prefixes, such as renovate/, get `review --automerge`.
+    FLUXLINT_AUTOMERGE_BRANCHES: ""
+    # Whether to download a pinned release of the Kyverno CLI, which evaluates Kyverno policies.
+    FLUXLINT_KYVERNO: "false"
   cache:
     key: fluxlint
     paths: [.fluxlint-cache]
@@ -26,6 +30,11 @@ fluxlint:
     - |
       scratch="$(mktemp -d)"
       report="$scratch/report.md"
+      if [ "$FLUXLINT_KYVERNO" = true ]; then
+        programs="$(mktemp -d)"
+        install-kyverno "$programs"
+        export PATH="$programs:$PATH"
+      fi
       set -- check
       if [ -n "$CI_MERGE_REQUEST_IID" ]; then
         set -- review
@@ -36,6 +45,17 @@ fluxlint:
           CI_MERGE_REQUEST_TARGET_BRANCH_SHA="$(git rev-parse FETCH_HEAD)"
           export CI_MERGE_REQUEST_TARGET_BRANCH_SHA
         fi
+      elif [ -n "$CI_COMMIT_BRANCH" ] && [ "$CI_COMMIT_BRANCH" != "$CI_DEFAULT_BRANCH" ]; then
+        # A bot can merge its branch without a merge request.
+        set -- review
+        git fetch --quiet origin "+refs/heads/$CI_DEFAULT_BRANCH:refs/remotes/origin/$CI_DEFAULT_BRANCH"
+      fi
+      if [ "$1" = review ]; then
+        for prefix in $FLUXLINT_AUTOMERGE_BRANCHES; do
+          case "${CI_MERGE_REQUEST_SOURCE_BRANCH_NAME:-$CI_COMMIT_BRANCH}" in
+            "${prefix%%\**}"*) set -- review --automerge ;;
+          esac
+        done
         fluxlint comment --approvals >"$scratch/approvals" ||
           echo "warning: fluxlint could not read the approvals in comments, so none of them counts"
         while read -r approval; do

@@ -31,6 +31,22 @@ if [[ -n ${FLUXLINT_RESTORED:-} && ! " ${INPUT_ARGS:-} " =~ [[:space:]]--(offlin
 fi
 
 command="${INPUT_COMMAND:-check}"
+
+# A bot merges its branch once this job passes, with or without a pull request. `check` would pass
+# any valid update.
+branch="${GITHUB_HEAD_REF:-}"
+if [[ -z $branch && ${GITHUB_REF:-} == refs/heads/* ]]; then
+  branch="${GITHUB_REF#refs/heads/}"
+fi
+for prefix in ${INPUT_AUTOMERGE_BRANCHES:-}; do
+  # A pattern that is copied from the workflow's `branches` must not silently match nothing.
+  if [[ $branch == "${prefix%%\**}"* ]]; then
+    command=review
+    [[ " ${INPUT_ARGS:-} " =~ [[:space:]]--automerge[[:space:]] ]] || args+=(--automerge)
+    break
+  fi
+done
+
 if [ "$command" = review ]; then
   for object in ${INPUT_ACCEPT:-}; do
     args+=("--accept=$object")

@@ -10,7 +10,7 @@ use loopback::testing::{ok, serve, status};
 use testkit::TempRepo;
 
 use crate::common::tree;
-use crate::packaging::script;
+use crate::packaging::{read, script};
 
 /// Replaces Cargo: records its directory, and writes a program to the `--target-dir`.
 const CARGO: &str = r#"#!/usr/bin/env bash
@@ -192,4 +192,47 @@ fn saves_no_cache_for_events_that_mix_trust() {
         assert_eq!(outputs["may-save"], may_save);
         assert!(outputs["cache-key"].starts_with(&outputs["cache-prefix"]));
     }
+}
+
+#[test]
+fn kyverno_is_installed_only_with_its_pinned_checksum() {
+    let runner = Runner::new();
+    let install = |path: &str, text: &str| {
+        runner.0.write(path, text);
+        fs::set_permissions(runner.0.join(path), Permissions::from_mode(0o755)).unwrap();
+    };
+    install("kyverno", "the program");
+    install("tools/curl", "#!/bin/sh\ntar czf - kyverno\n");
+    install(
+        "tools/uname",
+        "#!/bin/sh\n[ $1 = -s ] && echo Linux || echo x86_64\n",
+    );
+
+    let Some((output, _)) = runner.step("kyverno", &[]) else {
+        return;
+    };
+    assert_eq!(output.status.code(), Some(2), "{output:?}");
+    assert!(String::from_utf8_lossy(&output.stderr).contains("pinned checksum"));
+    assert!(!runner.0.join("fluxlint-kyverno").exists());
+
+    let installer = read("packaging/install-kyverno.sh");
+    let value = |name| {
+        installer
+            .split_once(name)
+            .unwrap()
+            .1
+            .split_whitespace()
+            .next()
+            .unwrap()
+    };
+    install(
+        "tools/sha256sum",
+        &format!("#!/bin/sh\necho '{}  -'\n", value("checksum=")),
+    );
+    let (output, _) = runner.step("kyverno", &[]).unwrap();
+    assert!(output.status.success(), "{output:?}");
+    let program = format!("{}/kyverno", runner.0.read("path").trim());
+    assert_eq!(fs::read_to_string(program).unwrap(), "the program");
+
+    assert!(read(".ci/run").contains(&format!("kyverno-cli {}\n", value("version="))));
 }

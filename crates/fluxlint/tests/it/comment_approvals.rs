@@ -473,3 +473,43 @@ fn approvals_take_no_file() {
         assert.stderr_eq("error: [..]\n...\nUsage: [..]\n...");
     }
 }
+
+#[test]
+fn the_job_of_a_push_reads_the_approvals_of_its_merge_request() {
+    for kind in KINDS {
+        let forge = Forge::start(kind);
+        forge.comment("writer", LINE);
+        let event = json!({"ref": "refs/heads/renovate/db", "after": "0a1b", "repository": {"default_branch": "main"}});
+        forge.files.write("event", event.to_string());
+
+        for (commit, target, expected) in [
+            ("0a1b", "main", WORD),
+            ("2c3d", "main", ""),
+            ("0a1b", "staging", ""),
+        ] {
+            let pull = json!({"number": 7, "head": {"sha": commit, "ref": "renovate/db"}, "base": {"ref": target}});
+            forge.answer(
+                "/repos/o/r/pulls?state=open&per_page=100",
+                200,
+                json!([pull]),
+            );
+            let request = json!({"iid": 7, "sha": commit, "source_branch": "renovate/db", "target_branch": target});
+            forge.answer(
+                "/projects/3/merge_requests?state=opened&per_page=100",
+                200,
+                json!([request]),
+            );
+
+            let command = forge.command().envs([
+                ("CI_MERGE_REQUEST_IID", ""),
+                ("CI_PROJECT_ID", "3"),
+                ("CI_COMMIT_BRANCH", "renovate/db"),
+                ("CI_DEFAULT_BRANCH", "main"),
+                ("CI_COMMIT_SHA", "0a1b"),
+            ]);
+            let output = command.output().unwrap();
+            assert!(output.status.success(), "{output:?}");
+            assert_eq!(String::from_utf8_lossy(&output.stdout).trim(), expected);
+        }
+    }
+}

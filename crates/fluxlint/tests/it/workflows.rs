@@ -328,3 +328,74 @@ fn the_review_gets_the_approvals_but_not_the_token_in_any_version() {
         assert!(!log.contains("::warning::"), "{log}");
     }
 }
+
+#[test]
+fn the_branch_of_a_bot_is_reviewed_for_automerge_against_the_default_branch() {
+    if testkit::program("bash").is_none() {
+        return;
+    }
+    let pod = |tag: &str| {
+        format!(
+            "apiVersion: v1\nkind: Pod\nmetadata: {{name: shop, namespace: default}}\n\
+            spec: {{containers: [{{name: app, image: 'example.org/shop:{tag}'}}]}}\n"
+        )
+    };
+
+    for is_gitlab in [false, true] {
+        let job = Job::new(is_gitlab);
+        job.repo.write("cluster/pod.yaml", pod("1.0.0"));
+        let base = job.repo.commit();
+        job.repo.git(&["branch", "trunk"]);
+        job.repo.git(&["remote", "add", "origin", "."]);
+        if !is_gitlab {
+            job.repo.git(&["fetch", "-q", "origin", "trunk"]);
+        }
+
+        // Neither the last push nor the branch `main` differs by the update.
+        job.repo.write("cluster/pod.yaml", pod("2.0.0"));
+        let before = job.repo.commit();
+        job.repo.write("README.md", "A later push.");
+        let after = job.repo.commit();
+        job.repo
+            .git(&["update-ref", "refs/remotes/origin/main", &after]);
+
+        let event = serde_json::json!({"before": before, "after": after, "repository": {"default_branch": "trunk"}});
+        job.scratch.write("event.json", event.to_string());
+        let event = job.scratch.join("event.json");
+
+        for (branch, status) in [("renovate/shop", 1), ("deps-shop", 1), ("fix/renovate/", 0)] {
+            let reference = format!("refs/heads/{branch}");
+            let push = if is_gitlab {
+                vec![
+                    ("CI_MERGE_REQUEST_IID", ""),
+                    ("CI_MERGE_REQUEST_DIFF_BASE_SHA", ""),
+                    ("CI_MERGE_REQUEST_TARGET_BRANCH_SHA", ""),
+                    ("CI_COMMIT_BRANCH", branch),
+                    ("CI_DEFAULT_BRANCH", "trunk"),
+                ]
+            } else {
+                vec![
+                    ("GITHUB_BASE_REF", ""),
+                    ("GITHUB_REF", &reference),
+                    ("GITHUB_EVENT_NAME", "push"),
+                    ("GITHUB_EVENT_PATH", event.to_str().unwrap()),
+                    ("INPUT_COMMAND", "check"),
+                ]
+            };
+            let merge_request = if is_gitlab {
+                vec![
+                    ("CI_MERGE_REQUEST_TARGET_BRANCH_SHA", base.as_str()),
+                    ("CI_MERGE_REQUEST_SOURCE_BRANCH_NAME", branch),
+                ]
+            } else {
+                vec![("GITHUB_BASE_REF", "trunk"), ("GITHUB_HEAD_REF", branch)]
+            };
+
+            for mut variables in [push, merge_request] {
+                variables.push(("INPUT_AUTOMERGE_BRANCHES", "renovate/ deps-**"));
+                variables.push(("FLUXLINT_AUTOMERGE_BRANCHES", "renovate/ deps-**"));
+                job.run(&variables, status);
+            }
+        }
+    }
+}

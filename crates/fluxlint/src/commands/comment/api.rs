@@ -120,7 +120,10 @@ impl Api {
         path: &str,
         mut is_match: impl FnMut(&Value) -> bool,
     ) -> Result<Option<Value>, Error> {
-        let mut page = self.root.below(&format!("{path}?per_page={PAGE_SIZE}"));
+        let separator = if path.contains('?') { '&' } else { '?' };
+        let mut page = self
+            .root
+            .below(&format!("{path}{separator}per_page={PAGE_SIZE}"));
         for _ in 0..MAX_PAGES {
             let reply = self.send(Method::GetOrPost, &page, None)?;
             let Value::Array(items) = self.decode(&reply)? else {

@@ -16,7 +16,7 @@ pub struct MergeRequest {
 }
 
 impl MergeRequest {
-    /// Reads the CI service's variables. Returns `None` for other jobs, such as those of a push.
+    /// Reads the CI service's variables. Returns `None` if the job has no merge request.
     pub fn from_environment(purpose: Purpose) -> Result<Option<Self>, Error> {
         match variable("CI_API_V4_URL") {
             Some(url) => Self::on_gitlab(&url, purpose),
@@ -27,7 +27,7 @@ impl MergeRequest {
     /// The pipelines of a merge train have the same variables as those of a merge request.
     fn on_gitlab(url: &str, purpose: Purpose) -> Result<Option<Self>, Error> {
         let Some(number) = variable("CI_MERGE_REQUEST_IID") else {
-            return Ok(None);
+            return Self::of_push(Push::on_gitlab(), Service::GitLab, url, purpose);
         };
         let number = number
             .parse()
@@ -43,19 +43,57 @@ impl MergeRequest {
     fn on_github_or_gitea(purpose: Purpose) -> Result<Option<Self>, Error> {
         let url = variable("GITHUB_API_URL")
             .ok_or_else(|| outside_ci("neither CI_API_V4_URL nor GITHUB_API_URL is set"))?;
-        let Some(number) = pull_request_number(purpose)? else {
-            return Ok(None);
-        };
         let service = if url.trim_end_matches('/').ends_with("/api/v1") {
             Service::Gitea
         } else {
             Service::GitHub
         };
 
+        let event = event()?;
+        let Some(number) = pull_request_number(&event, purpose)? else {
+            return Self::of_push(Push::of_event(&event), service, &url, purpose);
+        };
+
         Ok(Some(MergeRequest {
             repository: format!("repos/{}", required("GITHUB_REPOSITORY")?),
             number,
             api: connect(service, &url, purpose)?,
+        }))
+    }
+
+    /// Finds the open merge request of a pushed commit, for its approvals only.
+    ///
+    /// Renovate opens one when the job of its branch fails, and merges only once that job passes too.
+    fn of_push(
+        push: Option<Push>,
+        service: Service,
+        url: &str,
+        purpose: Purpose,
+    ) -> Result<Option<Self>, Error> {
+        let Some(push) = push else {
+            return Ok(None);
+        };
+        if purpose != Purpose::ReadApprovals
+            || push.branch == push.default_branch
+            || variable("FLUXLINT_TOKEN").is_none()
+        {
+            return Ok(None);
+        }
+
+        let api = connect(service, url, purpose)?;
+        let (list, key) = match service {
+            Service::GitHub | Service::Gitea => ("pulls?state=open", "number"),
+            Service::GitLab => ("merge_requests?state=opened", "iid"),
+        };
+        let found = api.find(&format!("{}/{list}", push.repository), |request| {
+            push.is_head_of(request, service)
+        })?;
+
+        let number = found.and_then(|request| request[key].as_u64());
+        Ok(number.map(|number| MergeRequest {
+            api,
+            repository: push.repository,
+            number,
         }))
     }
 
@@ -77,6 +115,52 @@ impl MergeRequest {
     }
 }
 
+/// The push to a branch that has started a job.
+struct Push {
+    /// The API path of the repository.
+    repository: String,
+    branch: String,
+    default_branch: String,
+    commit: String,
+}
+
+impl Push {
+    fn on_gitlab() -> Option<Self> {
+        Some(Push {
+            repository: format!("projects/{}", variable("CI_PROJECT_ID")?),
+            branch: variable("CI_COMMIT_BRANCH")?,
+            default_branch: variable("CI_DEFAULT_BRANCH")?,
+            commit: variable("CI_COMMIT_SHA")?,
+        })
+    }
+
+    fn of_event(event: &Value) -> Option<Self> {
+        Some(Push {
+            repository: format!("repos/{}", variable("GITHUB_REPOSITORY")?),
+            branch: event["ref"].as_str()?.strip_prefix("refs/heads/")?.into(),
+            default_branch: event["repository"]["default_branch"].as_str()?.into(),
+            commit: event["after"].as_str()?.into(),
+        })
+    }
+
+    /// Whether a merge request proposes this commit for the branch that the job compares it with.
+    fn is_head_of(&self, request: &Value, service: Service) -> bool {
+        let (commit, source, target) = match service {
+            Service::GitHub | Service::Gitea => (
+                &request["head"]["sha"],
+                &request["head"]["ref"],
+                &request["base"]["ref"],
+            ),
+            Service::GitLab => (
+                &request["sha"],
+                &request["source_branch"],
+                &request["target_branch"],
+            ),
+        };
+        *commit == self.commit && *source == self.branch && *target == self.default_branch
+    }
+}
+
 /// Returns the user who wrote a comment. GitLab has another name for the field.
 pub fn author_of(comment: &Value) -> &Value {
     comment.get("author").unwrap_or(&comment["user"])
@@ -88,11 +172,13 @@ fn connect(service: Service, url: &str, purpose: Purpose) -> Result<Api, Error> 
     Api::new(service, url, &token, purpose)
 }
 
-fn pull_request_number(purpose: Purpose) -> Result<Option<u64>, Error> {
+fn event() -> Result<Value, Error> {
     let path = required("GITHUB_EVENT_PATH")?;
-    let event: Value = serde_json::from_str(&super::read(Path::new(&path))?)
-        .map_err(|cause| Error::new(format!("invalid workflow event in {path}")).because(cause))?;
+    serde_json::from_str(&super::read(Path::new(&path))?)
+        .map_err(|cause| Error::new(format!("invalid workflow event in {path}")).because(cause))
+}
 
+fn pull_request_number(event: &Value, purpose: Purpose) -> Result<Option<u64>, Error> {
     // A merge queue needs the pull request's approvals, but must not replace its comment.
     let group = &event["merge_group"];
     if purpose == Purpose::ReadApprovals && group.is_object() {

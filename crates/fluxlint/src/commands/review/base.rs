@@ -22,7 +22,11 @@ pub fn reference(args: &ReviewArgs, head: &Project) -> Result<Option<String>, Er
     if target.is_some() {
         return Ok(target);
     }
-    let branch = engine::internal::default_base(head)?;
+
+    let branch = match default_branch_of_job(head) {
+        Some(branch) => branch,
+        None => engine::internal::default_base(head)?,
+    };
     // After a push to the default branch, that branch is the change itself.
     let before = pushed_range()
         .and_then(|(before, after)| engine::internal::base_of_push(head, &branch, &before, &after));
@@ -36,6 +40,21 @@ fn github_target() -> Option<String> {
         return event_field("/merge_group/base_sha");
     }
     variable("GITHUB_BASE_REF").map(|branch| format!("origin/{branch}"))
+}
+
+/// Returns the default branch that the CI service names, if the clone has it. A job's checkout has
+/// no `origin/HEAD`, and `main` may be just another branch.
+fn default_branch_of_job(head: &Project) -> Option<String> {
+    // `--rev` can name a merged commit, which is compared with its parent.
+    if head.revision().is_some() {
+        return None;
+    }
+
+    let name =
+        event_field("/repository/default_branch").or_else(|| variable("CI_DEFAULT_BRANCH"))?;
+    let branch = format!("origin/{name}");
+    let repository = vfs::GitRepository::around(head.root()?).ok()?;
+    vfs::internal::commit_id(&repository, &branch).map(|_| branch)
 }
 
 /// Returns the commits of the branch before and after the push that has started a CI job.

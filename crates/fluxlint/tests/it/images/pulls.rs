@@ -36,7 +36,7 @@ fn content(request: &Request) -> Option<String> {
 
 fn respond(request: &Request) -> Response {
     match content(request) {
-        Some(content) => ok(content.clone()).with("docker-content-digest", &digest(&content)),
+        Some(content) => ok(content.clone()).with("docker-content-digest", digest(&content)),
         None => status(404, ""),
     }
 }
