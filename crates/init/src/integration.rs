@@ -32,6 +32,15 @@ pub struct Setting {
     pub address: Option<Address>,
 }
 
+/// The branches that get `review --automerge`.
+#[derive(Clone, Debug)]
+pub struct BotBranches {
+    /// The starts of their names, which consist of letters, digits and `-_./`.
+    pub prefixes: Vec<String>,
+    /// Whether the job must run for them without a merge request.
+    pub reviews_pushes: bool,
+}
+
 /// The effect on the file of an [`Integration`].
 #[derive(Debug, Default)]
 pub struct Addition {

@@ -5,9 +5,10 @@ use engine::Analysis;
 use crate::document::Document;
 use crate::draft::Draft;
 pub use crate::exposure::{Exposure, SOURCE_IGNORE, exposure};
-pub use crate::integration::{Addition, Address, Integration, Setting};
+pub use crate::integration::{Addition, Address, BotBranches, Integration, Setting};
 pub use crate::merge::{Merged, merge};
 pub use crate::propose::{Plan, plan};
+pub use crate::renovate::{Automerge, Bypass, Repository};
 pub use crate::triage::Triage;
 use crate::{gather, print};
 

@@ -14,6 +14,7 @@ pub mod internal;
 mod merge;
 mod print;
 mod propose;
+mod renovate;
 mod triage;
 mod verify;
 
