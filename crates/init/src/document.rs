@@ -38,6 +38,11 @@ impl Document {
         parse(&self.text).get(key).is_some()
     }
 
+    /// Whether the document has a nested key.
+    pub fn has_path(&self, path: &[&str]) -> bool {
+        parse(&self.text).path(path).is_some()
+    }
+
     /// Whether the document contains these whole lines.
     pub fn has_lines(&self, lines: &str) -> bool {
         format!("\n{}", self.text).contains(&format!("\n{lines}"))

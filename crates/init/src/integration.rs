@@ -8,6 +8,7 @@ mod gitlab;
 mod hooks;
 
 pub use address::Address;
+use engine::Snapshot;
 use yaml::Node;
 
 /// A program that runs fluxlint.
@@ -30,6 +31,10 @@ pub struct Setting {
     pub branch: String,
     /// The repository and revision of fluxlint itself, if they are known.
     pub address: Option<Address>,
+    /// The branches that a bot merges by itself.
+    pub bot: Option<BotBranches>,
+    /// Whether the job needs the `kyverno` program.
+    pub needs_kyverno: bool,
 }
 
 /// The branches that get `review --automerge`.
@@ -39,6 +44,59 @@ pub struct BotBranches {
     pub prefixes: Vec<String>,
     /// Whether the job must run for them without a merge request.
     pub reviews_pushes: bool,
+}
+
+impl Setting {
+    /// Returns the prefixes of the branches whose pushes start a review.
+    fn pushed_prefixes(&self) -> &[String] {
+        match &self.bot {
+            Some(bot) if bot.reviews_pushes => &bot.prefixes,
+            _ => &[],
+        }
+    }
+
+    /// Describes what a new job does besides reviewing and checking.
+    fn extras(&self) -> String {
+        let mut text = String::new();
+        if let Some(bot) = &self.bot {
+            let pushes = if bot.reviews_pushes {
+                ", also on pushes"
+            } else {
+                ""
+            };
+            text += &format!(
+                "; runs `review --automerge` for `{}*`{pushes}",
+                bot.prefixes.join("*`, `")
+            );
+        }
+        if self.needs_kyverno {
+            text += "; installs `kyverno`";
+        }
+        text
+    }
+}
+
+impl BotBranches {
+    /// Whether a job's setting, which separates prefixes by whitespace, covers all branches.
+    fn is_covered_by(&self, setting: &str) -> bool {
+        let listed = || {
+            setting
+                .split_whitespace()
+                .map(|it| it.trim_end_matches('*'))
+        };
+        self.prefixes
+            .iter()
+            .all(|prefix| listed().any(|it| prefix.starts_with(it)))
+    }
+}
+
+/// Whether a cluster enforces a policy that the `kyverno` program can evaluate.
+pub fn needs_kyverno(snapshot: &Snapshot) -> bool {
+    let components = snapshot.entrypoints().iter().flat_map(|it| &it.components);
+    components
+        .flat_map(model::Component::objects)
+        .filter_map(|object| admission::kyverno::Policy::new(&object.node))
+        .any(|policy| policy.supported_rules().any(|rule| !rule.mutates))
 }
 
 /// The effect on the file of an [`Integration`].
@@ -116,6 +174,25 @@ fn scalar(text: &str) -> String {
     } else {
         format!("'{}'", text.replace('\'', "''"))
     }
+}
+
+/// Whether a string in a node contains `text`.
+fn mentions(node: &Node, text: &str) -> bool {
+    node.as_str().is_some_and(|it| it.contains(text))
+        || node.items().iter().any(|it| mentions(it, text))
+        || node.entries().iter().any(|it| mentions(&it.value, text))
+}
+
+/// Returns the first value of a key at any depth.
+fn find<'a>(node: &'a Node, key: &str) -> Option<&'a Node> {
+    let values = node.entries().iter().map(|it| &it.value);
+    node.get(key)
+        .or_else(|| values.chain(node.items()).find_map(|it| find(it, key)))
+}
+
+/// Whether a key at any depth is `true`, as a boolean or a string.
+fn is_enabled(node: &Node, key: &str) -> bool {
+    find(node, key).is_some_and(|it| it.as_bool() == Some(true) || it.as_str() == Some("true"))
 }
 
 /// Parses the documents of a file.

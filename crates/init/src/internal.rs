@@ -5,7 +5,7 @@ use engine::Analysis;
 use crate::document::Document;
 use crate::draft::Draft;
 pub use crate::exposure::{Exposure, SOURCE_IGNORE, exposure};
-pub use crate::integration::{Addition, Address, BotBranches, Integration, Setting};
+pub use crate::integration::{Addition, Address, BotBranches, Integration, Setting, needs_kyverno};
 pub use crate::merge::{Merged, merge};
 pub use crate::propose::{Plan, plan};
 pub use crate::renovate::{Automerge, Bypass, Repository};
@@ -18,6 +18,22 @@ pub fn with_baseline(config: &str, path: &str) -> String {
     document.remove("baseline");
     document.append(&print::baseline(path));
     document.finish()
+}
+
+/// Adds the proposed `updates.rules` to a valid configuration. Returns `None` if it has that key.
+pub fn with_update_rules(config: &str) -> Option<String> {
+    let mut document = Document::new(config);
+    if document.has_path(&["updates", "rules"]) {
+        return None;
+    }
+
+    if document.has_entries("updates") {
+        document.extend_lists("updates", print::UPDATE_RULES);
+    } else {
+        document.remove("updates");
+        document.append(print::UPDATE_RULES);
+    }
+    Some(document.finish())
 }
 
 /// The effect of the `externals` entries that `init` would add.

@@ -22,6 +22,15 @@ const EXTERNALS: &str = "# Assumed to be created outside Git. Remove what belong
 
 const BASELINE: &str = "# Accepted findings. `fluxlint check --no-baseline` shows them.\n";
 
+/// The rules for a repository in which a bot merges updates.
+pub(crate) const UPDATE_RULES: &str = "\
+# What `review --automerge` lets Renovate merge. The last matching rule decides; `names: [GLOB]` limits one.
+updates:
+  rules:
+    - hold: [minor-zero, minor-skip] # minor updates below 1.0, and those that skip a minor version
+      allow: [build] # a later timestamp or build number
+";
+
 /// Formats the final configuration.
 pub(crate) fn text(settings: &Document, draft: &Draft) -> String {
     extend(settings, draft, None)

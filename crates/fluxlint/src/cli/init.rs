@@ -27,6 +27,7 @@ pub struct InitArgs {
     /// Also write the workflow that reviews each merge request, and checks the default branch.
     ///
     /// An existing .fluxlint.yaml or GitHub workflow is kept, and .gitlab-ci.yml only gains a job.
+    /// If Renovate merges updates, the job runs `review --automerge` on its branches.
     #[arg(long, value_enum, value_name = "SERVICE")]
     pub ci: Option<Service>,
 

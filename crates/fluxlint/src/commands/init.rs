@@ -2,13 +2,14 @@
 //! the files that run fluxlint in CI and as a hook.
 
 mod integrate;
+mod renovate;
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use config::Gate;
 use engine::{Analysis, AnalysisOptions, ConfigSource, Error, OpenOptions, Project, RenderOptions};
-use init::internal::{Exposure, Plan, SOURCE_IGNORE, Triage};
+use init::internal::{Automerge, Exposure, Plan, SOURCE_IGNORE, Triage};
 use lint::{Finding, Selection, Severity};
 
 use crate::Outcome;
@@ -27,22 +28,42 @@ const MAX_MESSAGE: usize = 160;
 /// Writes or prints a configuration for the repository.
 pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
     let (project, invalid) = open(args)?;
-    let path = baseline::config_path(&project);
-    let request = Request::of(args, &project)?;
-    let planned = match &request {
-        Some(request) if args.stdout => {
-            return output::write_data(&request.preview()?, None).map(|()| Outcome::Clean);
-        }
-        Some(request) => request.plan()?,
-        None => Vec::new(),
-    };
+    let automerge = renovate::read(args, &project);
 
-    let changes_config = args.force || args.config.is_some() || !args.entrypoints.is_empty();
-    if request.is_some() && !changes_config && path.symlink_metadata().is_ok() {
-        return match invalid {
-            Some(error) => Err(error),
-            None => only_integrate(args, &project, planned, quiet),
-        };
+    let outcome = set_up(args, project, invalid, automerge.as_ref(), quiet)?;
+    if let Some(automerge) = &automerge {
+        renovate::warn(automerge);
+    }
+
+    Ok(outcome)
+}
+
+/// Writes or prints the files. `invalid` is the error in the existing configuration.
+fn set_up(
+    args: &InitArgs,
+    project: Project,
+    invalid: Option<Error>,
+    automerge: Option<&Automerge>,
+    quiet: bool,
+) -> Result<Outcome, Error> {
+    let path = baseline::config_path(&project);
+    let mut request = Request::of(args, &project, automerge)?;
+
+    if let Some(request) = &mut request {
+        if args.stdout {
+            return preview(args, &project, request, quiet);
+        }
+
+        // A file that cannot be extended ends the run before anything is downloaded.
+        request.plan()?;
+
+        let changes_config = args.force || args.config.is_some() || !args.entrypoints.is_empty();
+        if !changes_config && path.symlink_metadata().is_ok() {
+            return match invalid {
+                Some(error) => Err(error),
+                None => only_integrate(args, &project, request, quiet),
+            };
+        }
     }
 
     if !args.stdout {
@@ -58,7 +79,7 @@ pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
         (project, None)
     };
     let options = project::render_options(&args.network, &args.entrypoints);
-    let plan = project::with_progress(options.clone(), quiet, |options| {
+    let mut plan = project::with_progress(options.clone(), quiet, |options| {
         init::internal::plan(&project, options)
     })?;
     output::protect(plan.analysis.snapshot());
@@ -80,12 +101,24 @@ pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
         ));
     }
 
+    if automerge.is_some()
+        && let Some(text) = init::internal::with_update_rules(&plan.proposal.text)
+    {
+        plan.proposal.text = text;
+    }
+
     if args.stdout {
         return output::write(&plan.proposal.text, None).map(|()| Outcome::Clean);
     }
 
     let (mut files, config) = Files::prepare(&project, &plan, &path)?;
-    files.integrate(planned);
+    if let Some(request) = &mut request {
+        request.provide_for(plan.analysis.snapshot());
+        files.integrate(request.plan()?);
+    }
+    if args.ci.is_none() {
+        files.steps.extend(automerge.map(renovate::ci_step));
+    }
     files.hide_from_flux(&project.with_config(&config)?, &plan.analysis, &options)?;
 
     // It may have appeared while the repository was rendered.
@@ -93,22 +126,51 @@ pub fn run(args: &InitArgs, quiet: bool) -> Result<Outcome, Error> {
     files.write(&outlook(&plan), Some(&commit_step(&plan)), quiet)
 }
 
+/// Prints the workflow and the hooks.
+fn preview(
+    args: &InitArgs,
+    project: &Project,
+    request: &mut Request,
+    quiet: bool,
+) -> Result<Outcome, Error> {
+    // A repository that has no cluster yet still gets a workflow.
+    let options = project::render_options(&args.network, &args.entrypoints);
+    if args.ci.is_some()
+        && let Ok(snapshot) = project::render(project, options, quiet)
+    {
+        request.provide_for(&snapshot);
+    }
+
+    output::write_data(&request.preview()?, None).map(|()| Outcome::Clean)
+}
+
 /// Writes the workflow and the hooks for a repository that has a configuration.
 fn only_integrate(
     args: &InitArgs,
     project: &Project,
-    planned: Vec<Planned>,
+    request: &mut Request,
     quiet: bool,
 ) -> Result<Outcome, Error> {
+    // A failure to render matters only if there is something to write.
+    let options = project::render_options(&args.network, &[]);
+    let snapshot = project::render(project, options.clone(), quiet);
+    if let Ok(snapshot) = &snapshot {
+        request.provide_for(snapshot);
+    }
+
     let mut files = Files::default();
-    files.integrate(planned);
+    files.integrate(request.plan()?);
+
+    let config = project.config_text().unwrap_or_default();
+    if request.has_bot() && init::internal::with_update_rules(config).is_some() {
+        let step = "add the `updates.rules` that `fluxlint init --stdout` proposes for automerge";
+        files.steps.push(step.into());
+    }
     if files.contents.is_empty() {
         return files.write("", None, quiet);
     }
 
-    let options = project::render_options(&args.network, &[]);
-    let snapshot = project::render(project, options.clone(), quiet)?;
-    let mut analysis = snapshot.analyse(&AnalysisOptions::default());
+    let mut analysis = snapshot?.analyse(&AnalysisOptions::default());
     files.hide_from_flux(project, &analysis, &options)?;
 
     let baseline = baseline::apply(

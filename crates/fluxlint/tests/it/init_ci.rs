@@ -1,5 +1,7 @@
 //! `fluxlint init --ci` and `--hooks`.
 
+mod renovate;
+
 use testkit::TempRepo;
 
 use crate::common::{ROOT, run_in, tree};
@@ -277,4 +279,31 @@ fn an_existing_configuration_that_fails_is_pointed_out() {
         (".fluxlint.yaml", ""),
     ]);
     assert!(init(&repo, &["--ci=github"]).contains("`fluxlint init --force`"));
+}
+
+#[test]
+fn the_job_installs_kyverno_only_for_an_enforced_policy() {
+    let policy = "apiVersion: kyverno.io/v1\nkind: ClusterPolicy\nmetadata: {name: team}\n\
+        spec:\n  validationFailureAction: ACTION\n  rules:\n    - name: team\n      \
+        match: {any: [{resources: {kinds: [Pod]}}]}\n      \
+        validate: {pattern: {metadata: {labels: {team: '?*'}}}}\n";
+
+    for (flag, file, line) in [
+        ("--ci=github", WORKFLOW, "kyverno: true"),
+        ("--ci=gitlab", PIPELINE, "FLUXLINT_KYVERNO: \"true\""),
+    ] {
+        let repo = repository();
+        repo.write("cluster/policy.yaml", policy.replace("ACTION", "Audit"));
+        init(&repo, &[flag]);
+        assert!(!repo.read(file).contains(line));
+
+        repo.write("cluster/policy.yaml", policy.replace("ACTION", "Enforce"));
+        assert!(init(&repo, &[flag]).contains(line));
+        assert!(init(&repo, &[flag, "--stdout"]).contains(line));
+
+        std::fs::remove_file(repo.join(file)).unwrap();
+        init(&repo, &[flag, "--force"]);
+        assert!(repo.read(file).contains(line));
+        assert!(!init(&repo, &[flag]).contains(line));
+    }
 }

@@ -1,6 +1,10 @@
 //! The workflow for GitHub Actions.
 
-use super::{Addition, Address, Setting, scalar, without_instructions};
+use yaml::Node;
+
+use super::{
+    Addition, Address, Setting, find, is_enabled, mentions, parse, scalar, without_instructions,
+};
 
 pub(super) const PATHS: [&str; 2] = [
     ".github/workflows/fluxlint.yml",
@@ -16,8 +20,16 @@ pub(super) fn add(old: &str, setting: &Setting) -> Addition {
     let mut addition = Addition::unchanged("it exists already");
     if old.is_empty() {
         addition.text = Some(workflow(setting));
-        addition.summary = format!("reviews pull requests, and checks `{}`", setting.branch);
+        addition.summary = format!(
+            "reviews pull requests, and checks `{}`{}",
+            setting.branch,
+            setting.extras()
+        );
+    } else {
+        let workflow = parse(old).unwrap_or_default().pop();
+        addition.steps = missing_settings(&workflow.unwrap_or_else(Node::null), setting);
     }
+
     let text = addition.text.as_deref().unwrap_or(old);
     if text.contains(&format!("uses: {PLACEHOLDER}")) {
         let action = setting.address.as_ref().and_then(Address::action);
@@ -28,22 +40,83 @@ pub(super) fn add(old: &str, setting: &Setting) -> Addition {
     addition
 }
 
+/// Returns the edits that an existing workflow needs.
+fn missing_settings(workflow: &Node, setting: &Setting) -> Vec<String> {
+    let mut steps = Vec::new();
+
+    let listed = find(workflow, "automerge-branches").and_then(Node::as_str);
+    if let Some(bot) = &setting.bot
+        && !bot.is_covered_by(listed.unwrap_or_default())
+    {
+        let prefixes = bot.prefixes.join(" ");
+        steps.push(format!("set `automerge-branches: {prefixes}` under `with` in the workflow, so that Renovate's updates get `review --automerge`"));
+    }
+
+    let branches = find(workflow, "push").and_then(|push| push.get("branches"));
+    for prefix in setting.pushed_prefixes() {
+        let pattern = format!("{prefix}**");
+        if !branches.is_some_and(|it| mentions(it, &pattern)) {
+            steps.push(format!(
+                "make sure that the workflow runs for pushes to `{pattern}`, in `on.push.branches`"
+            ));
+        }
+    }
+
+    if setting.needs_kyverno && !is_enabled(workflow, "kyverno") && !mentions(workflow, "kyverno") {
+        steps.push(
+            "set `kyverno: true` under `with` in the workflow, so that it evaluates your policies"
+                .into(),
+        );
+    }
+
+    steps
+}
+
+/// Returns the lines of the Action's inputs that the template lacks.
+fn inputs(setting: &Setting) -> Vec<String> {
+    let mut lines = Vec::new();
+    if !setting.directory.is_empty() {
+        lines.push(format!("repo: {}", scalar(&setting.directory)));
+    }
+    if let Some(bot) = &setting.bot {
+        lines.push("# Renovate's branches get `review --automerge`.".into());
+        lines.push(format!(
+            "automerge-branches: {}",
+            scalar(&bot.prefixes.join(" "))
+        ));
+    }
+    if setting.needs_kyverno {
+        lines.push("kyverno: true".into());
+    }
+    lines
+}
+
 fn workflow(setting: &Setting) -> String {
     // A filter of branches is a pattern.
     let branch = setting.branch.replace('+', "\\+").replace('!', "\\!");
+    let mut branches = vec![scalar(&branch)];
+    branches.extend(
+        setting
+            .pushed_prefixes()
+            .iter()
+            .map(|prefix| scalar(&format!("{prefix}**"))),
+    );
+
     let action = setting.address.as_ref().and_then(Address::action);
     let mut text = String::new();
     for line in without_instructions(TEMPLATE).lines() {
         let content = line.trim_start();
         let indent = &line[..line.len() - content.len()];
-        if content.starts_with("command:") && !setting.directory.is_empty() {
-            text += &format!("{indent}repo: {}\n", scalar(&setting.directory));
+        if content.starts_with("command:") {
+            for input in inputs(setting) {
+                text += &format!("{indent}{input}\n");
+            }
         }
         if content.contains(PLACEHOLDER) && action.is_none() {
             text += &format!("{indent}# Fill in {MEANING}.\n");
         }
         let line = line.replace(PLACEHOLDER, action.as_deref().unwrap_or(PLACEHOLDER));
-        text += &line.replace("[main]", &format!("[{}]", scalar(&branch)));
+        text += &line.replace("[main]", &format!("[{}]", branches.join(", ")));
         text.push('\n');
     }
 

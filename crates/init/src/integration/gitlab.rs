@@ -2,13 +2,18 @@
 
 use yaml::Node;
 
-use super::{Addition, Address, Setting, append, parse, scalar, without_instructions};
+use super::{
+    Addition, Address, Setting, append, find, is_enabled, mentions, parse, scalar,
+    without_instructions,
+};
 
 pub(super) const PATH: &str = ".gitlab-ci.yml";
 
 const TEMPLATE: &str = include_str!("../../templates/gitlab.yml");
 const JOB: &str = "fluxlint";
 const STAGE: &str = "test";
+const BRANCHES: &str = "FLUXLINT_AUTOMERGE_BRANCHES";
+const KYVERNO: &str = "FLUXLINT_KYVERNO";
 
 /// The defaults of other jobs that fluxlint's image cannot run, or has no use for.
 const INHERITED: [&str; 3] = ["before_script", "after_script", "services"];
@@ -22,8 +27,12 @@ pub(super) fn add(old: &str, setting: &Setting) -> Result<Addition, String> {
     let runs = |command| mentions(&pipeline, &format!("fluxlint {command}"));
     let has_command = ["check", "review", "merge"].into_iter().any(runs);
     if pipeline.get(JOB).is_some() || is_included || has_command {
-        return Ok(Addition::unchanged("it runs fluxlint already"));
+        return Ok(Addition {
+            steps: missing_settings(&pipeline, setting),
+            ..Addition::unchanged("it runs fluxlint already")
+        });
     }
+
     let image = setting.address.as_ref().and_then(Address::image);
     let job = job(&pipeline, setting, image.as_deref());
     let gap = if old.is_empty() { "" } else { "\n" };
@@ -52,11 +61,54 @@ pub(super) fn add(old: &str, setting: &Setting) -> Result<Addition, String> {
              in which the review runs",
         );
     }
+    if pipeline.get("workflow").is_some() && push_rule(setting).is_some() {
+        steps.push("make sure that `workflow` allows pipelines for pushes to Renovate's branches");
+    }
+
     Ok(Addition {
         text: Some(text),
-        summary: "a job that reviews merge requests, and checks the default branch".into(),
+        summary: format!(
+            "a job that reviews merge requests, and checks the default branch{}",
+            setting.extras()
+        ),
         steps: steps.into_iter().map(Into::into).collect(),
     })
+}
+
+/// Returns the edits that an existing job needs. An older script does not read the variables.
+fn missing_settings(pipeline: &Node, setting: &Setting) -> Vec<String> {
+    let mut steps = Vec::new();
+
+    let listed = find(pipeline, BRANCHES).and_then(Node::as_str);
+    if let Some(bot) = &setting.bot
+        && !bot.is_covered_by(listed.unwrap_or_default())
+    {
+        let prefixes = bot.prefixes.join(" ");
+        steps.push(format!("give the job `{BRANCHES}: {prefixes}` and the script that --stdout shows, so that Renovate's updates get `review --automerge`"));
+    }
+
+    let job = pipeline.get(JOB).unwrap_or(pipeline);
+    if let Some(rule) = push_rule(setting)
+        && !mentions(job, &rule)
+    {
+        steps.push(format!("make sure that the job has the rule `if: {rule}`"));
+    }
+
+    if setting.needs_kyverno && !is_enabled(pipeline, KYVERNO) {
+        steps.push(format!("give the job `{KYVERNO}: \"true\"` and the script that --stdout shows, unless its image has `kyverno`"));
+    }
+
+    steps
+}
+
+/// Returns the condition that matches the pushes of a bot, if they need a review.
+fn push_rule(setting: &Setting) -> Option<String> {
+    let mut conditions = Vec::new();
+    for prefix in setting.pushed_prefixes() {
+        let escaped = prefix.replace('.', r"\.").replace('/', r"\/");
+        conditions.push(format!("$CI_COMMIT_BRANCH =~ /^{escaped}/"));
+    }
+    (!conditions.is_empty()).then(|| conditions.join(" || "))
 }
 
 fn job(pipeline: &Node, setting: &Setting, image: Option<&str>) -> String {
@@ -71,6 +123,23 @@ fn job(pipeline: &Node, setting: &Setting, image: Option<&str>) -> String {
     if let Some(image) = image {
         let variables = format!("  variables:\n    FLUXLINT_IMAGE: {image}\n");
         job = job.replace("  variables:\n", &variables);
+    }
+
+    if let Some(bot) = &setting.bot {
+        let prefixes = scalar(&bot.prefixes.join(" "));
+        job = job.replace(
+            &format!("{BRANCHES}: \"\""),
+            &format!("{BRANCHES}: {prefixes}"),
+        );
+    }
+    if let Some(rule) = push_rule(setting) {
+        job = job.replace("  rules:\n", &format!("  rules:\n    - if: {rule}\n"));
+    }
+    if setting.needs_kyverno {
+        job = job.replace(
+            &format!("{KYVERNO}: \"false\""),
+            &format!("{KYVERNO}: \"true\""),
+        );
     }
 
     if !setting.directory.is_empty() {
@@ -99,13 +168,6 @@ fn stage(pipeline: &Node) -> &str {
         Some(first) if !names.contains(&STAGE) => first,
         _ => STAGE,
     }
-}
-
-/// Whether a string in a node contains `text`.
-fn mentions(node: &Node, text: &str) -> bool {
-    node.as_str().is_some_and(|it| it.contains(text))
-        || node.items().iter().any(|it| mentions(it, text))
-        || node.entries().iter().any(|it| mentions(&it.value, text))
 }
 
 /// Whether `text` has the job, and otherwise the same documents.

@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use engine::{Error, Project};
-use init::internal::{Addition, Address, Integration, Setting};
+use engine::{Error, Project, Snapshot};
+use init::internal::{Addition, Address, Automerge, Integration, Setting};
 use vfs::internal::{ReadOptions, WorkingCopy};
 use vfs::{Backend, Disk, GitRepository};
 
@@ -28,7 +28,11 @@ pub struct Planned {
 
 impl Request {
     /// Returns the request of the flags, if they make one.
-    pub fn of(args: &InitArgs, project: &Project) -> Result<Option<Self>, Error> {
+    pub fn of(
+        args: &InitArgs,
+        project: &Project,
+        automerge: Option<&Automerge>,
+    ) -> Result<Option<Self>, Error> {
         let workflow = args.ci.map(|service| match service {
             Service::Github => Integration::Github,
             Service::Gitlab => Integration::Gitlab,
@@ -57,9 +61,21 @@ impl Request {
                     .replace(std::path::MAIN_SEPARATOR, "/"),
                 branch: branch.unwrap_or_else(|| "main".into()),
                 address: args.from.clone().or_else(own_release),
+                bot: automerge.map(|it| it.branches.clone()),
+                needs_kyverno: false,
             },
             top: top.into(),
         }))
+    }
+
+    /// Gives the job the programs that the rendered clusters need.
+    pub fn provide_for(&mut self, snapshot: &Snapshot) {
+        self.setting.needs_kyverno = init::internal::needs_kyverno(snapshot);
+    }
+
+    /// Whether a bot merges updates.
+    pub fn has_bot(&self) -> bool {
+        self.setting.bot.is_some()
     }
 
     /// Returns the files as they would be in a repository without any.
