@@ -19,6 +19,12 @@ use crate::oci_manifest::Platform;
 /// The endings of the variables that name a directory for data.
 const DATA_VARIABLES: [&str; 5] = ["DATA", "DATADIR", "DATA_DIR", "DATA_PATH", "DATA_DIRECTORY"];
 
+/// The endings of the variables and labels that state a version.
+const VERSION_NAMES: [&str; 3] = ["_MAJOR", "_VERSION", "org.opencontainers.image.version"];
+
+/// The maximum length of such a name, and of its version.
+const MAX_VERSION: usize = 64;
+
 /// The programs that only start the next word of an entrypoint.
 const WRAPPERS: [&str; 7] = [
     "bash",
@@ -51,6 +57,7 @@ struct Image {
 struct Settings {
     user: Option<String>,
     env: Option<Vec<String>>,
+    labels: Option<BTreeMap<String, serde_json::Value>>,
     entrypoint: Option<Vec<String>>,
     volumes: Option<BTreeMap<String, IgnoredAny>>,
     exposed_ports: Option<BTreeMap<String, IgnoredAny>>,
@@ -69,9 +76,19 @@ pub fn image_description(
     } else {
         fetcher.resolve_image(&repo, reference)?
     };
-    fetcher.image_metadata(&repo, "description", &digest, Validity::Permanent, || {
-        describe(fetcher, &repo, &digest)
-    })
+    let cached = |property: &str| {
+        fetcher.image_metadata(&repo, property, &digest, Validity::Permanent, || {
+            describe(fetcher, &repo, &digest)
+        })
+    };
+
+    // Earlier releases cached no versions. Their entry still serves if the registry does not.
+    let description = cached("description")?;
+    let parsed = serde_json::from_slice::<serde_json::Value>(&description);
+    if parsed.is_ok_and(|it| it.get("versions").is_some()) {
+        return Ok(description);
+    }
+    Ok(cached("description with versions").unwrap_or(description))
 }
 
 /// Returns the digest of an image. That costs no pull, unless the registry omits it from `HEAD`.
@@ -113,6 +130,9 @@ fn describe(fetcher: &Fetcher, repo: &OciRepository, digest: &str) -> Result<Vec
         .iter()
         .flatten()
         .filter_map(|it| it.split_once('='));
+    let labels = settings.labels.iter().flatten();
+    let labels = labels.filter_map(|(name, value)| Some((name.as_str(), value.as_str()?)));
+    let versions = variables.clone().chain(labels).filter_map(stated_version);
     let directories = variables.filter(|(name, value)| {
         value.starts_with('/') && DATA_VARIABLES.iter().any(|it| name.ends_with(it))
     });
@@ -137,8 +157,26 @@ fn describe(fetcher: &Fetcher, repo: &OciRepository, digest: &str) -> Result<Vec
         "ports": Vec::from_iter(settings.exposed_ports.unwrap_or_default().into_keys()),
         "volumes": Vec::from_iter(settings.volumes.unwrap_or_default().into_keys()),
         "dataDirectories": BTreeMap::from_iter(directories),
+        "versions": BTreeMap::from_iter(versions),
     });
     Ok(description.to_string().into_bytes())
+}
+
+/// Reduces a variable or label that states a version to the numbers of that.
+fn stated_version<'a>((name, value): (&'a str, &'a str)) -> Option<(&'a str, &'a str)> {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "._".contains(c);
+    if !VERSION_NAMES.iter().any(|it| name.ends_with(it)) || !name.chars().all(is_plain) {
+        return None;
+    }
+
+    // The version of a Debian package can start with an epoch, as in `1:11.4.2+maria~ubu2404`.
+    let value = value.strip_prefix("1:").unwrap_or(value);
+    let numbers = value
+        .trim_start_matches('v')
+        .split(['-', '+', '~'])
+        .next()?;
+    let is_version = numbers.split('.').all(|it| it.parse::<u32>().is_ok());
+    (is_version && name.len().max(numbers.len()) <= MAX_VERSION).then_some((name, numbers))
 }
 
 fn configuration(fetcher: &Fetcher, repo: &OciRepository, manifest: &str) -> Result<Image, Error> {

@@ -145,6 +145,8 @@ pub struct ImageDescription {
     pub volumes: Vec<EcoString>,
     /// The variables that name a directory for data.
     pub data_directories: BTreeMap<EcoString, EcoString>,
+    /// The variables and labels that state a version. Earlier releases did not store them.
+    pub versions: BTreeMap<EcoString, EcoString>,
 }
 
 impl ImageDescription {
@@ -180,10 +182,13 @@ impl ImageDescription {
                 .unwrap_or_default()
         };
 
-        let directories = node
-            .get("dataDirectories")
-            .into_iter()
-            .flat_map(Node::entries);
+        let mapping = |key| {
+            let entries = node.get(key).into_iter().flat_map(Node::entries);
+            entries
+                .filter_map(|it| Some((it.key.text()?.clone(), it.value.text()?.clone())))
+                .collect()
+        };
+
         Some(ImageDescription {
             is_tag_confirmed: false,
             platforms: list("platforms").cloned().collect(),
@@ -198,9 +203,8 @@ impl ImageDescription {
                 .filter_map(|it| it.split('/').next()?.parse().ok())
                 .collect(),
             volumes: list("volumes").cloned().collect(),
-            data_directories: directories
-                .filter_map(|it| Some((it.key.text()?.clone(), it.value.text()?.clone())))
-                .collect(),
+            data_directories: mapping("dataDirectories"),
+            versions: mapping("versions"),
         })
     }
 }
