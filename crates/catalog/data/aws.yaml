@@ -3,8 +3,6 @@ version: 1
 kinds:
   - {group: elbv2.k8s.aws, kind: TargetGroupBinding, finalizer: true, immutable: [spec.targetGroupARN, spec.targetType]}
   - {group: karpenter.k8s.aws, kind: EC2NodeClass, finalizer: true}
-  - {group: rds.services.k8s.aws, kind: [DBCluster, DBInstance], data: true}
-  - {group: s3.services.k8s.aws, kind: Bucket, data: true}
   - group: elbv2.k8s.aws
     kind: TargetGroupBinding
     refers:
@@ -27,7 +25,7 @@ platforms:
       - {groups: networking.k8s.aws, kinds: [ApplicationNetworkPolicy, ClusterNetworkPolicy, PolicyEndpoint]}
       - {kind: ServiceAccount, namespace: kube-system, names: [aws-cloud-provider, aws-node]}
       - {kind: ConfigMap, namespace: kube-system, names: [amazon-vpc-cni, aws-auth]}
-      - {kind: storage.k8s.io/StorageClass, names: [gp2, gp3]}
+      - {kind: storage.k8s.io/StorageClass, names: gp2}
       - {kind: rbac.authorization.k8s.io/ClusterRole, names: "eks:*"}
     bundles:
       - {kind: ServiceAccount, namespace: kube-system, names: [coredns, kube-proxy]}

@@ -25,8 +25,6 @@ kinds:
     mayCreate:
       - {kind: ServiceAccount, field: spec.serviceAccountTemplate.metadata.name, namespace: "*"}
   - {group: apiextensions.crossplane.io, kind: [CompositeResourceDefinition, Composition], describesStorage: true}
-  - {group: rds.aws.upbound.io, kind: [Cluster, ClusterInstance, Instance], data: true}
-  - {group: s3.aws.upbound.io, kind: Bucket, data: true}
 preexisting:
   - {kind: pkg.crossplane.io/DeploymentRuntimeConfig, names: default}
   - {kind: rbac.authorization.k8s.io/ClusterRole, names: "crossplane:*"}

@@ -54,12 +54,15 @@ kinds:
       !has(nodes.podTemplate) || !has(nodes.podTemplate.spec) || !has(nodes.podTemplate.spec.volumes)
       || nodes.podTemplate.spec.volumes.all(volume, volume.name != 'elasticsearch-data'))
 
-  # github.com/crossplane/crossplane-runtime, pkg/reconciler/managed/policies.go
-  # Management policies other than the default take precedence over `deletionPolicy`.
-  - group: rds.aws.upbound.io
-    kind: [Cluster, ClusterInstance, Instance]
-    retains: &orphaned >-
-      !has(object.spec.managementPolicies) || object.spec.managementPolicies.all(action, action == '*')
-      ? object.spec.deletionPolicy == 'Orphan'
-      : object.spec.managementPolicies.all(action, action != 'Delete' && action != '*')
-  - {group: s3.aws.upbound.io, kind: Bucket, retains: *orphaned}
+  # The descriptions of `deletionPolicy` in the CRDs of VolumeSnapshotClass and VolumeSnapshotContent
+  - {group: snapshot.storage.k8s.io, kind: VolumeSnapshot, retains: target.deletionPolicy == 'Retain' || target.spec.deletionPolicy == 'Retain'}
+
+  # github.com/flux-iac/tofu-controller, api/v1alpha2/terraform_types.go
+  # Without `approvePlan`, the plan is not applied.
+  - group: infra.contrib.fluxcd.io
+    kind: Terraform
+    destroys:
+      - field: spec.destroy
+        when: self == true && size(object.spec.approvePlan) > 0 && object.spec.approvePlan != 'disable' && !(has(object.spec.planOnly) && object.spec.planOnly)
+        because: "destroys all its resources because of `destroy: true`"
+        help: "to read the plan first, remove `approvePlan`"

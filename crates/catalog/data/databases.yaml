@@ -24,7 +24,6 @@ kinds:
   - {group: pxc.percona.com, kind: PerconaXtraDBCluster, data: true}
   - {group: redis.redis.opstreelabs.in, kind: [Redis, RedisCluster, RedisReplication], data: true}
   - {group: scylla.scylladb.com, kind: ScyllaCluster, data: true}
-  - {group: sql.cnrm.cloud.google.com, kind: [SQLDatabase, SQLInstance], data: true}
   - {group: stackgres.io, kind: [SGCluster, SGShardedCluster], data: true}
 installs:
   - {projects: postgres-operator, groups: acid.zalan.do}

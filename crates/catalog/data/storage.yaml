@@ -4,5 +4,4 @@ kinds:
   - {group: cdi.kubevirt.io, kind: DataVolume, data: true, creates: [{kind: PersistentVolumeClaim}]}
   - {group: kubevirt.io, kind: VirtualMachine, creates: [{kind: PersistentVolumeClaim, field: spec.dataVolumeTemplates.metadata.name}]}
   - {group: minio.min.io, kind: Tenant, data: true}
-  - {group: storage.cnrm.cloud.google.com, kind: StorageBucket, data: true}
   - {group: zfs.openebs.io, kind: ZFSVolume, data: true}

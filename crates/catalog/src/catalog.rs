@@ -13,6 +13,7 @@ use yaml::SourceMap;
 use crate::budget::Budget;
 use crate::controllers::Controller;
 use crate::expression::{Scope, applies};
+use crate::families::{ExternalKinds, Family};
 use crate::format::{
     ANY, Convention, Creation, Destination, Entry, File, Group, Installation, Kind, KindName,
     Platform, Preexisting,
@@ -57,6 +58,8 @@ pub(crate) struct Layer {
     pub adds_keys: Vec<String>,
     pub controllers: Vec<Controller>,
     pub programs: Vec<Program>,
+    pub families: Vec<Family>,
+    pub external_kinds: Vec<ExternalKinds>,
     pub runtime: Tables,
     budget: Arc<Budget>,
 }
@@ -79,6 +82,8 @@ impl FromIterator<File> for Layer {
                 .controllers
                 .extend(file.controllers.into_iter().map(|it| it.value));
             layer.programs.extend(file.programs);
+            layer.families.extend(file.families);
+            layer.external_kinds.extend(file.external_kinds);
             layer.runtime.append(file.runtime);
 
             for installation in file.installs {

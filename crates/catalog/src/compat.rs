@@ -1,12 +1,23 @@
 //! Deprecated names from earlier releases.
 
-use crate::types::GroupKind;
+use crate::types::{GroupKind, Resource};
 
 #[doc(hidden)]
 #[deprecated(note = "the kind alone does not show whether a custom resource requests storage")]
 pub fn holds_data(group: &str, kind: &str) -> bool {
-    let mut entries = crate::catalog::Catalog::built_in().entries_of(group, kind);
-    entries.any(|entry| entry.data == Some(true)) || (group, kind) == ("", "Secret")
+    let catalog = crate::catalog::Catalog::built_in();
+    let object = Resource {
+        group,
+        kind,
+        namespace: "",
+        name: "",
+        node: &yaml::Node::map([("spec", yaml::Node::null())]),
+    };
+
+    let mut entries = catalog.entries_of(group, kind);
+    entries.any(|entry| entry.data == Some(true))
+        || catalog.external_data(object) == Some(true)
+        || (group, kind) == ("", "Secret")
 }
 
 #[doc(hidden)]

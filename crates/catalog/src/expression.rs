@@ -132,6 +132,15 @@ impl Expression {
         }
     }
 
+    /// Whether it fails for another reason than a missing field, such as a value of the wrong type.
+    pub fn is_broken(&self, scope: Scope<'_>) -> bool {
+        let Err(EvalError::Failed(message)) = self.eval(scope) else {
+            return false;
+        };
+        // The errors of cel-go have only their text.
+        !message.starts_with("no such key") && !message.starts_with("index out of bounds")
+    }
+
     /// Evaluates a list of strings. Returns `None` for any other result.
     pub fn unchecked_strings(&self, scope: Scope<'_>) -> Option<Vec<EcoString>> {
         let cel::Value::List(list) = self.eval(scope).ok()? else {

@@ -15,6 +15,7 @@ use crate::controllers::Controller;
 use crate::data_loss::DestructiveValue;
 use crate::embedded::{GoTemplate, TypedString};
 use crate::expression::{Expression, Use};
+use crate::families::{ExternalKinds, Family};
 use crate::obstacles::{Failure, Omission};
 use crate::operands::Pods;
 use crate::path::{Path, Template};
@@ -49,6 +50,10 @@ pub(crate) struct File {
     pub controllers: Vec<Spanned<Controller>>,
     #[serde(default)]
     pub programs: Vec<Program>,
+    #[serde(default)]
+    pub families: Vec<Family>,
+    #[serde(default)]
+    pub external_kinds: Vec<ExternalKinds>,
     #[serde(default)]
     pub runtime: Tables,
 }
@@ -510,6 +515,10 @@ impl File {
             for (expression, usage) in controller.expressions() {
                 expression.check(usage, budget)?;
             }
+        }
+
+        for condition in self.families.iter().flat_map(Family::conditions) {
+            condition.check(Use::Condition, budget)?;
         }
 
         for Spanned {

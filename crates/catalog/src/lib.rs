@@ -16,6 +16,7 @@ mod creation;
 mod data_loss;
 mod embedded;
 mod expression;
+mod families;
 mod features;
 mod fields;
 mod format;
@@ -67,6 +68,7 @@ pub mod internal {
     pub use crate::controllers::{Controller, Demand, Release, RequiredApi};
     pub use crate::data_loss::Destruction;
     pub use crate::embedded::{GoTemplate, Syntax};
+    pub use crate::families::{ControllerSetting, Family, PolicyDefaults};
     pub use crate::features::{Coverage, Feature};
     pub use crate::installers::{Defined, contains_words};
     pub use crate::links::{Link, Strength, Target};

@@ -4,6 +4,7 @@ use yaml::Node;
 
 use crate::Resource;
 use crate::catalog::Catalog;
+use crate::format::ANY;
 
 /// The state that an object can have beyond its manifest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,9 +38,24 @@ impl Catalog {
             _ if (object.group, object.kind) == ("", "Secret") => Persistence::Secret,
             _ if kubeapi::is_builtin(object.group) => Persistence::Stateless,
             _ if self.creates_namespace(object) => Persistence::Data,
-            None if object.node.get("spec").is_some_and(requests_storage) => Persistence::Data,
+            None if self.shows_data(object) => Persistence::Data,
             _ => Persistence::Unknown,
         }
+    }
+
+    /// Whether an object without an entry holds data. The disks of a node pool are not data.
+    fn shows_data(&self, object: Resource<'_>) -> bool {
+        self.external_data(object)
+            .unwrap_or_else(|| object.node.get("spec").is_some_and(requests_storage))
+    }
+
+    /// Whether an object is a custom resource about whose kind the catalog has no fact.
+    pub fn is_unknown_kind(&self, object: Resource<'_>) -> bool {
+        let mut entries = self.entries_of(object.group, object.kind);
+        !kubeapi::is_flux(object.group)
+            && entries.all(|entry| entry.group.0 == ANY)
+            && self.family(object).is_none()
+            && self.persistence(object) == Persistence::Unknown
     }
 
     /// Whether the controller of an object deletes what it has created together with it.

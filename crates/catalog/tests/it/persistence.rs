@@ -115,6 +115,7 @@ fn values_destroy_data_and_policies_retain_it() {
             None => {
                 catalog.persistence(old) == Persistence::Data
                     && !catalog.retains_data(old, case.get("class"))
+                    && !catalog.retains_resource(old, Default::default())
             }
         };
         assert_eq!(
@@ -124,4 +125,40 @@ fn values_destroy_data_and_policies_retain_it() {
             case.str_at(&["name"])
         );
     }
+}
+
+/// Returns the certainty with which a new `spec.size` is destructive under a condition, if it is.
+fn destroys(condition: &str, old: &str, new: &str) -> Option<bool> {
+    let file = format!(
+        "version: 1\nkinds: [{{group: a.io, kind: Ledger, destroys: [{{field: spec.size, when: \"{condition}\", because: shrinks}}]}}]"
+    );
+    let catalog = Catalog::parse([("a.yaml", file.as_str())], &yaml::SourceMap::new()).unwrap();
+    let nodes = [old, new].map(|size| {
+        yaml::manifest_to_json(&format!("spec: {{size: {size}}}"), yaml::FileId(0), false).unwrap()
+    });
+    let [old, new] = nodes.each_ref().map(|node| Resource {
+        group: "a.io",
+        kind: "Ledger",
+        namespace: "shop",
+        name: "one",
+        node,
+    });
+    Some(catalog.destruction(Some(old), new)?.doubt.is_none())
+}
+
+#[test]
+fn a_destructive_number_may_be_quoted_on_either_side() {
+    for condition in ["self == 0", "self == '0'", "self < 1", "self != 3"] {
+        assert_eq!(destroys(condition, "3", "0"), Some(true), "{condition}");
+        assert_eq!(destroys(condition, "3", "'0'"), Some(true), "{condition}");
+        assert_eq!(destroys(condition, "null", "3"), None, "{condition}");
+    }
+    assert_eq!(destroys("self < 1", "'3'", "'2'"), None);
+}
+
+#[test]
+fn a_condition_that_fails_on_a_new_value_is_reported() {
+    assert_eq!(destroys("self < 5", "9Gi", "1Gi"), Some(false));
+    assert_eq!(destroys("self < 5", "9Gi", "9Gi"), None);
+    assert_eq!(destroys("object.spec.wipe", "9Gi", "1Gi"), None);
 }

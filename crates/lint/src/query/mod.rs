@@ -18,6 +18,7 @@ pub(crate) mod mentions;
 pub(crate) mod near_misses;
 pub(crate) mod platforms;
 pub(crate) mod rejected;
+pub(crate) mod setting;
 pub(crate) mod storage;
 pub(crate) mod syntax;
 pub(crate) mod usage;

@@ -11,6 +11,7 @@ use transition::Compared;
 use transition::internal::{Risk, data_at_risk_with_failures};
 use yaml::Node;
 
+use super::external::{Effect, Policies};
 use crate::ChangeSet;
 
 /// Returns the objects of the base whose deletion destroys data, with the largest volumes first.
@@ -24,12 +25,19 @@ pub(crate) fn losses(change: &ChangeSet<'_>) -> Vec<(ObjectId, Risk)> {
     }
 
     let storage = [compared.base, compared.head].map(Storage::new);
+    let policies = Policies::new(change);
     let object = |id: &ObjectId| compared.base.object(*id);
     risks.retain(|(id, risk)| {
         let is_edit = matches!(
             risk,
             Risk::ScaledDown | Risk::Destroyed | Risk::InBetween { is_edit: true, .. }
         );
+        if !is_edit
+            && let Some(effect) = change.base.deployed(*id).and_then(|it| policies.effect(it))
+        {
+            return effect == Effect::DeletesData;
+        }
+
         object(id).is_some_and(|it| {
             let is_retained = !is_edit && is_retained(compared, &storage, it);
             !is_retained && (*risk == Risk::Destroyed || !data_survives(&storage, it, is_edit))
@@ -46,7 +54,7 @@ pub(crate) fn losses(change: &ChangeSet<'_>) -> Vec<(ObjectId, Risk)> {
     risks
 }
 
-/// The volumes, claims and storage classes of a revision.
+/// The volumes, claims, snapshot contents and classes of a revision.
 struct Storage<'a> {
     entrypoint: &'a RenderedEntrypoint,
     by_name: FxHashMap<[&'a str; 3], &'a Object>,
@@ -58,7 +66,10 @@ impl<'a> Storage<'a> {
         let by_name = objects.filter_map(|object| {
             let (kind, name) = (&*object.identity.kind, &*object.identity.name);
             let namespace = match kind {
-                "PersistentVolume" | "StorageClass" => "",
+                "PersistentVolume"
+                | "StorageClass"
+                | "VolumeSnapshotClass"
+                | "VolumeSnapshotContent" => "",
                 "PersistentVolumeClaim" => &object.identity.namespace,
                 _ => return None,
             };
@@ -77,6 +88,23 @@ impl<'a> Storage<'a> {
             .node
             .str_at(&["spec", "persistentVolumeReclaimPolicy"]);
         Some(policy.is_none_or(|policy| policy == "Retain"))
+    }
+
+    /// Returns the class or the bound content that has the deletion policy of an object.
+    fn policy_of(&self, object: &Object) -> Option<&'a Node> {
+        let fields: [(&str, &[&str]); 3] = [
+            ("StorageClass", &["spec", "storageClassName"]),
+            (
+                "VolumeSnapshotContent",
+                &["spec", "source", "volumeSnapshotContentName"],
+            ),
+            ("VolumeSnapshotClass", &["spec", "volumeSnapshotClassName"]),
+        ];
+        let (kind, name) = fields
+            .into_iter()
+            .find_map(|(kind, path)| Some((kind, object.node.str_at(path)?)))?;
+        let owner: &'a Object = self.by_name.get(&[kind, "", name]).copied()?;
+        Some(&owner.node)
     }
 
     /// Whether Git shows what runs in a namespace, and all claims that this uses.
@@ -105,17 +133,17 @@ impl<'a> Storage<'a> {
 }
 
 /// Whether the operator of a deleted object keeps its data, which needs its namespace to stay.
-fn is_retained(compared: Compared<'_>, [base, _]: &[Storage<'_>; 2], object: &Object) -> bool {
-    let name = object.node.str_at(&["spec", "storageClassName"]);
-    let class = name.and_then(|name| base.by_name.get(&["StorageClass", "", name]));
+fn is_retained(compared: Compared<'_>, [base, head]: &[Storage<'_>; 2], object: &Object) -> bool {
+    // An edit of the policy can arrive before the deletion.
+    let catalog = &compared.transition.catalog;
+    let before = base.policy_of(object);
+    let mut policies = [before, head.policy_of(object).or(before)].into_iter();
+
     let mut deleted = compared
         .transition
         .deleted()
         .filter_map(|id| compared.base.object(id));
-    compared
-        .transition
-        .catalog
-        .retains_data(resource(object), class.map(|it| &*it.node))
+    policies.all(|policy| catalog.retains_data(resource(object), policy))
         && !deleted.any(|it| {
             transition::is_namespace(&it.identity) && it.identity.name == object.identity.namespace
         })

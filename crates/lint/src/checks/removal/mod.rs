@@ -1,7 +1,9 @@
 //! What follows from the deletion of an object, for the transition rules.
 
+pub(crate) mod composite;
 pub(crate) mod data;
 pub(crate) mod deletion;
+pub(crate) mod external;
 pub(crate) mod first_step;
 pub(crate) mod flux;
 pub(crate) mod needs;

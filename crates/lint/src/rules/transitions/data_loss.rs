@@ -6,7 +6,7 @@ use model::{Component, ComponentId, ObjectId};
 use rustc_hash::FxHashSet;
 use transition::internal::{Intermediate, Remediation, Risk, inactive_risk};
 
-use crate::checks::removal::{data, deletion, first_step};
+use crate::checks::removal::{data, deletion, external, first_step};
 use crate::framework::supersession::Topic;
 use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
@@ -63,7 +63,18 @@ fn report_loss(change: &ChangeSet<'_>, id: ObjectId, risk: Risk, sink: &mut Sink
 
     // For volumes and their claims, the message says it all.
     let is_volume = old.identity().kind.starts_with("PersistentVolume") || risk == Risk::ScaledDown;
-    let consequence = (!is_volume).then(|| deletion::consequence(old.object).into());
+    let family = change.catalog.family(resource(old.object));
+    let consequence = match family {
+        Some(family) => Some(eco_format!(
+            "{} deletes the external resource with its data",
+            family.name
+        )),
+        None => (!is_volume).then(|| deletion::consequence(old.object).into()),
+    };
+    let help = match (family, risk) {
+        (Some(family), Risk::Deleted { .. }) => external::keep_help(family),
+        _ => description.help,
+    };
 
     let name = phrases::object(old.identity());
     let message = message!("{name}{} {}", data::size(old.object), description.problem);
@@ -76,7 +87,7 @@ fn report_loss(change: &ChangeSet<'_>, id: ObjectId, risk: Risk, sink: &mut Sink
         .details(description.note)
         .details(deletion::uncertainty(change, id))
         .details(deletion::pitfall(old.component, old.object))
-        .help(description.help)
+        .help(help)
         .done();
 }
 
@@ -175,8 +186,7 @@ fn report_destructive_values(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             phrases::object(new.identity()),
             destruction.because
         );
-        let doubt =
-            (!destruction.is_certain).then(|| "not certain: it depends on an unknown value".into());
+        let doubt = destruction.doubt.map(|it| eco_format!("not certain: {it}"));
         sink.report_object(new, message)
             .covers(old.map(|old| Topic::Data(old.id)))
             .at(destruction.span)

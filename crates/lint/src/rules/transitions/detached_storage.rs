@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::workload::{Mount, Pod, absolute};
+use link::internal::resource;
 use link::{Deployed, Linked};
 use transition::internal::{Sides, may_hold_data};
 use yaml::Node;
@@ -57,8 +58,10 @@ fn problem(change: &ChangeSet<'_>, workload: Sides<Deployed<'_>>) -> Option<EcoS
         ));
     }
 
+    // An object that stands for an external resource has no pods.
     let Sides { base, head } = workload;
     if base.identity().kind == head.identity().kind
+        && change.catalog.family(resource(head.object)).is_none()
         && may_hold_data(change.catalog, base.object)
         && !may_hold_data(change.catalog, head.object)
     {

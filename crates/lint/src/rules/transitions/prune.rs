@@ -4,15 +4,17 @@ use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
 use link::Deployed;
-use link::internal::has_value;
+use link::internal::{has_value, resource};
 use model::{Component, ComponentId, Identity, Object, ObjectId};
 use rustc_hash::FxHashSet;
 use transition::internal::{hides_data, may_hold_data, removed_by_operator};
 
+use crate::checks::removal::composite::composed_data;
 use crate::checks::removal::data::is_restorable;
 use crate::checks::removal::deletion::{
     KEEP_INACTIVE, consequence, keep_help, pitfall, uncertainty,
 };
+use crate::checks::removal::external::{self, Effect, Policies};
 use crate::checks::removal::flux;
 use crate::framework::supersession::Topic;
 use crate::message::{Message, message};
@@ -38,6 +40,8 @@ struct Deletion<'a> {
     of_flux: Option<&'static str>,
     /// A release that is not rendered, and whose values name it.
     reader: Option<&'a Component>,
+    /// What may be lost outside the cluster.
+    outside: Option<EcoString>,
 }
 
 fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
@@ -53,11 +57,14 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         .map(|cascade| (cascade.object, cascade.with))
         .collect();
 
+    let policies = Policies::new(change);
     let mut harmless: BTreeMap<_, Vec<ObjectId>> = BTreeMap::new();
     for old in change.deletions() {
         let is_replaced = generator(old.identity()).is_some_and(|name| regenerated.contains(&name));
+        let effect = policies.effect(old);
         let deletion = Deletion {
             old,
+            outside: external_risk(change, old, effect, sink),
             deleted_with: deleted_with_each.get(&old.id).copied(),
             of_flux: flux::consequence(change.base.world, old.component, old.object),
             reader: if is_replaced {
@@ -67,7 +74,10 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             },
         };
 
-        let endangers_data = !is_replaced && needs_data_warning(change, old, sink);
+        let endangers_data = deletion.outside.is_some()
+            || !is_replaced
+                && effect != Some(Effect::Retained)
+                && needs_data_warning(change, old, sink);
         if deletion.of_flux.is_some() || deletion.reader.is_some() || endangers_data {
             report_harmful(change, &deletion, sink);
         } else {
@@ -95,6 +105,23 @@ fn needs_data_warning(change: &ChangeSet<'_>, old: Deployed<'_>, sink: &Sink<'_>
 
     !is_settled
         && (may_hold_data(change.catalog, old.object) || hides_data(change.base.world, old.object))
+}
+
+/// Describes a possible loss outside the cluster that is too uncertain for an error.
+fn external_risk(
+    change: &ChangeSet<'_>,
+    old: Deployed<'_>,
+    effect: Option<Effect>,
+    sink: &Sink<'_>,
+) -> Option<EcoString> {
+    match effect {
+        Some(Effect::DeletesUnknown) => Some(eco_format!(
+            "{} deletes the external resource; a revert creates a new one, without its data or identity",
+            change.catalog.family(resource(old.object))?.name
+        )),
+        None if !sink.superseding.is_reported(&Topic::Data(old.id)) => composed_data(change, old),
+        _ => None,
+    }
 }
 
 /// Returns a release that stays and is not rendered, and whose values name a Secret or ConfigMap.
@@ -238,6 +265,7 @@ fn report_harmful(change: &ChangeSet<'_>, deletion: &Deletion<'_>, sink: &mut Si
         deleted_with,
         of_flux,
         reader,
+        ref outside,
     } = *deletion;
     let survives = sink.superseding.is_cleared(&Topic::Data(old.id));
     let consequence = match old.identity().kind.as_str() {
@@ -268,12 +296,17 @@ fn report_harmful(change: &ChangeSet<'_>, deletion: &Deletion<'_>, sink: &mut Si
         eco_format!("unless another installer has taken it over, it prunes {names}")
     });
 
+    let help = match change.catalog.family(resource(old.object)) {
+        Some(family) if outside.is_some() => external::keep_help(family),
+        _ => keep_help(change, old.id, deleted_with),
+    };
+
     change
         .report(sink, old.id.component(), message)
         .key(old.identity())
         .object(old.identity())
         .severity(Severity::Warning)
-        .detail(of_flux.unwrap_or(consequence))
+        .detail(of_flux.or(outside.as_deref()).unwrap_or(consequence))
         .details(of_flux.map(|_| "reverting the commit may have no effect".into()))
         .details(reader)
         .details(endangered)
@@ -281,6 +314,6 @@ fn report_harmful(change: &ChangeSet<'_>, deletion: &Deletion<'_>, sink: &mut Si
         .details(uncertainty(change, old.id))
         .details(pitfall(old.component, old.object))
         .details(change.origin(old.object))
-        .help(keep_help(change, old.id, deleted_with))
+        .help(help)
         .done();
 }
