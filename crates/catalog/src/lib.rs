@@ -77,7 +77,9 @@ pub mod internal {
     pub use crate::persistence::{Persistence, requests_storage};
     pub use crate::platform::{Offer, Sought, Tier};
     pub use crate::preexisting::matches_pattern;
-    pub use crate::programs::VersionConflict;
+    pub use crate::programs::{
+        Compatibility, DataDirectory, ProgramChange, ProgramImage, VersionConflict,
+    };
     pub use crate::refusals::Refusal;
     pub use crate::selectors::Selector;
     pub use crate::stored::{Stored, stored_values};

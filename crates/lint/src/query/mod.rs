@@ -20,6 +20,7 @@ pub(crate) mod platforms;
 pub(crate) mod rejected;
 pub(crate) mod setting;
 pub(crate) mod storage;
+pub(crate) mod stored_data;
 pub(crate) mod syntax;
 pub(crate) mod usage;
 pub(crate) mod values_location;

@@ -11,6 +11,7 @@ use yaml::Node;
 use crate::checks::updates::{containers, kept_mounts};
 use crate::message::message;
 use crate::query::platforms::lacks_platform;
+use crate::query::stored_data;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -150,7 +151,7 @@ fn mismatches(
         }
         found.extend(step.user_mismatch());
         // Mounting the data at the new place would not help with a version that cannot open it.
-        if super::incompatible_data::of_container(change, update).is_none() {
+        if !stored_data::has_conflict(change, update) {
             found.extend(step.directory());
         }
         found.extend(step.port(change.head));
