@@ -2,8 +2,10 @@
 #![cfg(test)]
 
 mod built_in;
+mod families;
 mod format;
 mod operators;
 mod persistence;
+mod programs;
 mod references;
 mod versions;
