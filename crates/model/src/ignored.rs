@@ -54,6 +54,12 @@ pub enum IgnoredReason {
     /// No image automation updates the value next to the marker.
     #[doc(hidden)]
     Marker(MarkerFault),
+    /// The build drops the marker, but an image automation overwrites the value next to it.
+    #[doc(hidden)]
+    Automated(std::sync::Arc<crate::automation::MarkedValue>),
+    /// Decryption drops the `sops` block of the object or file, which lists these keys.
+    #[doc(hidden)]
+    Recipients(crate::encryption::Recipients),
     /// The path or key of a kustomization file fails the build, and is a typo of exactly one other.
     #[doc(hidden)]
     Misspelt {

@@ -4,6 +4,7 @@
 //! a kind, add variants to [`ComponentKind`] and [`Spec`], then complete `kind.rs` and
 //! `behaviour.rs`. In `link`, add the controller's flags and worker pool.
 
+mod automation;
 mod behaviour;
 mod bootstrap;
 mod cluster_path;
@@ -14,6 +15,7 @@ mod duration;
 mod durations;
 mod edit;
 mod effective_values;
+mod encryption;
 mod entrypoint;
 mod flags;
 mod former_root;
@@ -75,6 +77,7 @@ pub mod internal {
     pub const KUSTOMIZATION_FILES: [&str; 3] =
         ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
+    pub use crate::automation::{ImageWriter, MarkedValue};
     pub use crate::cluster_path::{
         are_peers, identifying_words, is_cluster_directory, is_cluster_name, is_shared, is_unused,
     };
@@ -83,6 +86,7 @@ pub mod internal {
         ValuesLayer, all_effective_values, at_target_path, effective_values, merge_mappings,
         merge_values, secret_value,
     };
+    pub use crate::encryption::Recipients;
     pub use crate::former_root::former_root;
     pub use crate::ignored::{FluxChange, MarkerFault};
     pub use crate::image::matches_image;

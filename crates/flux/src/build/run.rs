@@ -352,7 +352,14 @@ impl Builder<'_> {
         }
         let kustomization = Kustomization::decode(kustomization).ok()?;
         let (documents, mut damaged) = (self.request.documents, Vec::new());
-        let decrypted = sops::decrypt_inputs(documents, dir, &kustomization, &mut damaged, markers);
+        let decrypted = sops::decrypt_inputs(
+            documents,
+            dir,
+            &kustomization,
+            &mut damaged,
+            markers,
+            &mut self.usage.decrypted,
+        );
         for damage in damaged {
             self.fail_decryption(damage.message, damage.span);
         }
@@ -435,6 +442,8 @@ impl Builder<'_> {
         if self.decrypts() {
             let name = self.marker_seed(&node);
             let inspection = sops::inspect(&node, self.request.documents.sources());
+            let parts = sops::decrypted_parts(&node, &identity);
+            self.usage.decrypted.extend(parts);
             sops::decrypt(&mut node, &name);
 
             if let Some(sops::Damage { message, span }) = inspection.damage {

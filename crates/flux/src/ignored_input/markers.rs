@@ -1,4 +1,4 @@
-//! Image policy markers that no ImageUpdateAutomation acts on.
+//! Image policy markers, and whether an ImageUpdateAutomation acts on them.
 //!
 //! An automation edits files, so that of one cluster also serves the others.
 
@@ -6,25 +6,28 @@ use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::selector::{self, is_known};
-use model::internal::MarkerFault;
-use model::{IgnoredReason, Object};
+use model::internal::{ImageWriter, MarkedValue, MarkerFault};
+use model::{IgnoredReason, Object, RenderedEntrypoint};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{FileId, Limits, Node, SourceFile, SourceMap, Span, Style};
 
+use super::writers::{Cluster, Writers};
 use super::{Build, Ignored};
 
 const GROUP: &str = "image.toolkit.fluxcd.io";
 
-/// Returns the ineffective markers in the files of the builds. Unless `is_whole`, other
-/// entrypoints may have policies and automations, so only the form of a marker is checked.
-pub(super) fn ineffective<'a>(
+/// Returns the markers in the files of the builds. Unless `is_whole`, other
+/// entrypoints may have policies and automations, so only the form of a marker can be faulty.
+pub(super) fn find<'a>(
     builds: &'a [Build<'a>],
+    entrypoints: &'a [RenderedEntrypoint],
     source_map: &SourceMap,
     is_whole: bool,
 ) -> Vec<(&'a Build<'a>, Ignored)> {
     let Some(automation) = Automation::of(builds) else {
         return Vec::new();
     };
+    let writers = Writers::new(builds, entrypoints);
 
     let mut by_file: FxHashMap<FileId, Vec<Ignored>> = FxHashMap::default();
     for id in source_map.ids() {
@@ -35,7 +38,7 @@ pub(super) fn ineffective<'a>(
         for (span, marker) in markers(&file, id) {
             let (name, fault) = match marker {
                 Ok(name) if is_whole => (name.clone(), automation.fault(&name, &file.name)),
-                Ok(_) => continue,
+                Ok(name) => (name, None),
                 Err((name, fault)) => (name, Some(fault)),
             };
 
@@ -47,7 +50,17 @@ pub(super) fn ineffective<'a>(
                 .trim_end();
             let is_empty = code.ends_with("\"\"") || code.ends_with("''");
             let fault = fault.filter(|it| !is_empty || !matches!(it, MarkerFault::NoDigest));
-            if let Some(reason) = fault.map(IgnoredReason::Marker) {
+
+            let reason = match fault {
+                Some(fault) => Some(IgnoredReason::Marker(fault)),
+                None => {
+                    let before = file.text.get(..span.start as usize).unwrap_or_default();
+                    let line = before.rsplit('\n').next().unwrap_or_default();
+                    marked_value(line, automation.writers(&name, &file.name, &writers))
+                        .map(|value| IgnoredReason::Automated(value.into()))
+                }
+            };
+            if let Some(reason) = reason {
                 let ignored = Ignored { span, name, reason };
                 by_file.entry(id).or_default().push(ignored);
             }
@@ -65,6 +78,26 @@ pub(super) fn ineffective<'a>(
     found
 }
 
+/// Reads the scalar in the part of a line that precedes a marker, if anything writes it.
+fn marked_value(line: &str, writers: Vec<ImageWriter>) -> Option<MarkedValue> {
+    if writers.is_empty() {
+        return None;
+    }
+
+    let line = line.trim().trim_start_matches("- ");
+    let documents = yaml::parse(line, FileId::NONE, &Limits::MANIFEST).ok()?;
+    let node = documents.first()?;
+    let (key, value) = match node.entries() {
+        [entry] => (entry.key.as_str()?, &entry.value),
+        _ => ("", node),
+    };
+    Some(MarkedValue {
+        key: key.into(),
+        text: value.text()?.clone(),
+        writers,
+    })
+}
+
 /// Returns the files that contribute to the objects of a Kustomization.
 fn files(build: &Build<'_>, source_map: &SourceMap) -> FxHashSet<FileId> {
     let mut files = FxHashSet::default();
@@ -72,7 +105,10 @@ fn files(build: &Build<'_>, source_map: &SourceMap) -> FxHashSet<FileId> {
         files.extend(super::keys::file_ids(build.usage));
         for object in build.component.objects() {
             object.node.each_scalar(&mut |_, value| {
-                files.extend(source_map.resolve(value.span).map(|span| span.file));
+                // Most values are directly in a file that is already known.
+                if !files.contains(&value.span.file) {
+                    files.extend(source_map.resolve(value.span).map(|span| span.file));
+                }
             });
         }
     }
@@ -176,7 +212,7 @@ fn reference(comment: &str) -> Option<EcoString> {
 }
 
 /// An object with its entrypoint and cluster.
-type Located<'a> = ((usize, &'a str), &'a Object);
+type Located<'a> = (Cluster<'a>, &'a Arc<Object>);
 
 /// The policies and automations of all entrypoints.
 struct Automation<'a> {
@@ -184,7 +220,7 @@ struct Automation<'a> {
     policies: FxHashMap<EcoString, Vec<Located<'a>>>,
     names: Arc<[EcoString]>,
     /// By entrypoint, cluster and namespace.
-    updaters: FxHashMap<((usize, &'a str), &'a str), Vec<&'a Object>>,
+    updaters: FxHashMap<(Cluster<'a>, &'a str), Vec<&'a Arc<Object>>>,
     /// The distinct directories that automations update.
     paths: FxHashSet<EcoString>,
     /// Whether the name or namespace of one of the objects is unknown.
@@ -238,10 +274,27 @@ impl<'a> Automation<'a> {
         (!all.policies.is_empty() || !all.updaters.is_empty()).then_some(all)
     }
 
+    /// Returns the policies and automations that certainly act on a marker in a file.
+    fn writers(&self, reference: &str, file: &str, all: &Writers<'a>) -> Vec<ImageWriter> {
+        let (name, _) = split_reference(reference);
+        let mut found = Vec::new();
+        for &(cluster, policy) in self.policies.get(name).into_iter().flatten() {
+            let key = (cluster, policy.identity.namespace.as_str());
+            for &updater in self.updaters.get(&key).into_iter().flatten() {
+                let selector = updater.node.path(&["spec", "policySelector"]);
+                if contains(&update_path(updater), file)
+                    && selector.is_none_or(|it| selector::matches(it, &policy.node) == Some(true))
+                {
+                    found.push(all.describe(cluster, policy, updater));
+                }
+            }
+        }
+        found
+    }
+
     /// Returns the reason why no automation acts on a well-formed marker in a file.
     fn fault(&self, reference: &str, file: &str) -> Option<MarkerFault> {
-        let end = reference.match_indices(':').nth(1);
-        let (policy, field) = reference.split_at(end.map_or(reference.len(), |(at, _)| at));
+        let (policy, field) = split_reference(reference);
         if self.is_undecided {
             return None;
         }
@@ -283,6 +336,12 @@ impl<'a> Automation<'a> {
 
         fault
     }
+}
+
+/// Splits the reference of a marker after `namespace:name`.
+fn split_reference(reference: &str) -> (&str, &str) {
+    let end = reference.match_indices(':').nth(1);
+    reference.split_at(end.map_or(reference.len(), |(at, _)| at))
 }
 
 /// Returns `spec.update.path` relative to the root. It is empty for the root, or if unknown.

@@ -5,6 +5,7 @@ mod entries;
 mod keys;
 mod markers;
 mod misspelt;
+mod writers;
 
 use std::collections::BTreeMap;
 
@@ -58,7 +59,7 @@ pub(crate) fn record(
     found.extend(builds.iter().flat_map(|it| misspelt::typos(it, workspace)));
     // The merge of all shards drops the faults that another shard contradicts.
     let is_whole = !workspace.settings.partial;
-    found.extend(markers::ineffective(&builds, source_map, is_whole));
+    found.extend(markers::find(&builds, entrypoints, source_map, is_whole));
     if !workspace.settings.partial {
         found.extend(entries::unmatched(&builds, &files, source_map));
     }
@@ -69,6 +70,7 @@ pub(crate) fn record(
             exclusions(build)
                 .into_iter()
                 .chain(values(build, workspace))
+                .chain(recipients(build, workspace))
         })
         .collect();
 
@@ -169,6 +171,22 @@ fn values(build: &Build<'_>, workspace: &Workspace<'_>) -> Vec<(usize, IgnoredIn
             reason: IgnoredReason::Value(problem.clone()),
         };
         Some((build.entrypoint, input))
+    });
+    inputs.collect()
+}
+
+/// Returns the `sops` blocks that a build drops, each with the index of its entrypoint.
+fn recipients(build: &Build<'_>, workspace: &Workspace<'_>) -> Vec<(usize, IgnoredInput)> {
+    let inputs = build.usage.decrypted.iter().map(|decrypted| {
+        let location = workspace.source_map.location(decrypted.span);
+        let input = IgnoredInput {
+            components: vec![build.id],
+            file: location.map(|it| it.file).unwrap_or_default(),
+            span: decrypted.span,
+            name: decrypted.name.clone(),
+            reason: IgnoredReason::Recipients(decrypted.recipients.clone()),
+        };
+        (build.entrypoint, input)
     });
     inputs.collect()
 }

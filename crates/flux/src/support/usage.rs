@@ -28,6 +28,17 @@ pub(crate) struct Usage {
     pub value_spans: Vec<Span>,
     /// The inputs that releases of Flux handle differently.
     pub version_dependent: Vec<VersionDependent>,
+    /// The objects and files that the controller decrypts.
+    pub decrypted: Vec<Decrypted>,
+}
+
+/// An object or file that is encrypted with SOPS.
+#[derive(Clone)]
+pub(crate) struct Decrypted {
+    /// The identity of the object, or the path of the file.
+    pub name: EcoString,
+    pub span: Span,
+    pub recipients: model::internal::Recipients,
 }
 
 /// An input that a change in Flux affects.

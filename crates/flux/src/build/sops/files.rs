@@ -8,8 +8,9 @@ use vfs::{Kind, Memory, Overlay, Tree};
 use yaml::Span;
 
 use super::format::Format;
-use super::{Damage, Markers};
+use super::{Damage, Markers, recipients};
 use crate::build::generate::FILE_NAMES;
+use crate::support::usage::Decrypted;
 
 /// Maximum number of directories searched.
 const MAX_DIRECTORIES: usize = 10_000;
@@ -21,18 +22,20 @@ const MAX_DIRECTORIES: usize = 10_000;
 /// `dir` and its local bases and components.
 ///
 /// `root` is the kustomization of `dir`. Files that cannot be decrypted are added to `damaged`,
-/// and the encrypted values to `markers`.
+/// the encrypted values to `markers`, and the files with their keys to `inputs`.
 pub(crate) fn decrypt_inputs(
     documents: &Documents,
     dir: &str,
     root: &Kustomization,
     damaged: &mut Vec<Damage>,
     markers: &mut Markers,
+    inputs: &mut Vec<Decrypted>,
 ) -> Option<Documents> {
     let mut decryptor = Decryptor {
         documents,
         damaged,
         markers,
+        inputs,
         seen: FxHashSet::default(),
         decrypted: FxHashMap::default(),
     };
@@ -54,6 +57,7 @@ struct Decryptor<'a> {
     documents: &'a Documents,
     damaged: &'a mut Vec<Damage>,
     markers: &'a mut Markers,
+    inputs: &'a mut Vec<Decrypted>,
     seen: FxHashSet<EcoString>,
     decrypted: FxHashMap<EcoString, String>,
 }
@@ -139,6 +143,14 @@ impl Decryptor<'_> {
             message: eco_format!("failed to decrypt `{path}`: {}", it.message),
             span,
         }));
+
+        if let Some(recipients) = recipients::of_file(format, &text) {
+            self.inputs.push(Decrypted {
+                name: path.clone(),
+                span,
+                recipients,
+            });
+        }
 
         let decrypted = format.decrypt(&text, &path, self.markers);
         self.decrypted.insert(path, decrypted);

@@ -9,12 +9,14 @@ mod format;
 mod integrity;
 mod markers;
 mod object;
+mod recipients;
 
 pub(crate) use files::decrypt_inputs;
 pub(crate) use integrity::Damage;
 pub(crate) use markers::Markers;
 pub(crate) use object::{
-    Encrypted, decrypt, encrypted, inspect, is_disabled, is_refused, mark_generated,
+    Encrypted, decrypt, decrypted_parts, encrypted, inspect, is_disabled, is_refused,
+    mark_generated,
 };
 
 #[cfg(test)]

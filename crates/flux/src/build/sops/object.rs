@@ -5,9 +5,10 @@ use base64::engine::general_purpose::STANDARD;
 use ecow::eco_format;
 use yaml::{Node, SourceMap, Span};
 
-use super::Markers;
 use super::format::{Format, mark_values};
 use super::integrity::{self, Damage, Inspection, is_ciphertext};
+use super::{Markers, recipients};
+use crate::support::usage::Decrypted;
 
 /// The annotation that disables decryption of an object.
 const DECRYPT_ANNOTATION: &str = "kustomize.toolkit.fluxcd.io/decrypt";
@@ -97,6 +98,35 @@ pub(crate) fn inspect(object: &Node, sources: &SourceMap) -> Inspection {
     }
 
     found
+}
+
+/// Returns what the controller decrypts of an object: all of it, or the files in its values.
+pub(crate) fn decrypted_parts(object: &Node, identity: &model::Identity) -> Vec<Decrypted> {
+    if is_disabled(object) {
+        return Vec::new();
+    }
+    let part = |span, recipients| Decrypted {
+        name: eco_format!("{identity}"),
+        span,
+        recipients,
+    };
+
+    match encrypted(object) {
+        None | Some(Encrypted::Text(_)) => Vec::new(),
+        Some(Encrypted::Object(span)) => {
+            Vec::from_iter(recipients::of_document(object).map(|it| part(span, it)))
+        }
+        Some(Encrypted::Value(_)) => {
+            let entries = object.get("data").into_iter().flat_map(Node::entries);
+            let files = entries.filter_map(|entry| {
+                let bytes = decoded(&entry.value)?;
+                let text = String::from_utf8_lossy(&bytes);
+                let recipients = recipients::of_file(Format::detect(&bytes)?, &text)?;
+                Some(part(entry.value.span, recipients))
+            });
+            files.collect()
+        }
+    }
 }
 
 fn is_encrypted_text(text: &str) -> bool {

@@ -151,6 +151,7 @@ fn inputs_of_secret_generators_and_patches_are_decrypted() {
         root,
         &mut Vec::new(),
         &mut Markers::default(),
+        &mut Vec::new(),
     )
     .unwrap();
 
@@ -167,7 +168,8 @@ fn inputs_of_secret_generators_and_patches_are_decrypted() {
             "elsewhere",
             &plain,
             &mut Vec::new(),
-            &mut Markers::default()
+            &mut Markers::default(),
+            &mut Vec::new()
         )
         .is_none()
     );

@@ -2,7 +2,7 @@
 
 use helm::internal::{CapabilityReads, Query};
 use kustomize::{DirectoryUse, EntryTarget, EntryUse, Gvk, ResId, Selector, Trace};
-use model::internal::{FluxChange, ValueFault, ValueProblem, VariableUse};
+use model::internal::{FluxChange, Recipients, ValueFault, ValueProblem, VariableUse};
 use model::{Fault, Identity, Object, Problem, Reference, Template, VariableScope};
 use vfs::{Kind, Memory, Trace as Accesses, Tree};
 use yaml::{Origin, Span};
@@ -11,9 +11,15 @@ use super::{Codec, Decoder, Encoder, codec_enum, codec_struct};
 use crate::build::{Built, Outcome};
 use crate::objects::apis::ApiQueries;
 use crate::release::compose::{Release, StateReads};
-use crate::support::usage::{Dropped, Usage, VersionDependent};
+use crate::support::usage::{Decrypted, Dropped, Usage, VersionDependent};
 
 codec_struct!(ApiQueries { reads });
+codec_struct!(Recipients { groups, threshold });
+codec_struct!(Decrypted {
+    name,
+    span,
+    recipients
+});
 codec_struct!(Dropped {
     identity,
     span,
@@ -173,6 +179,7 @@ impl Codec for Usage {
             value_problems,
             value_spans: _,
             version_dependent,
+            decrypted,
         } = self;
 
         encoder.put(trace);
@@ -182,6 +189,7 @@ impl Codec for Usage {
         encoder.put(dropped);
         encoder.put(value_problems);
         encoder.put(version_dependent);
+        encoder.put(decrypted);
     }
 
     fn decode(decoder: &mut Decoder<'_>) -> Option<Self> {
@@ -193,6 +201,7 @@ impl Codec for Usage {
             dropped: decoder.take()?,
             value_problems: decoder.take()?,
             version_dependent: decoder.take()?,
+            decrypted: decoder.take()?,
             ..Usage::default()
         })
     }

@@ -1,0 +1,12 @@
+//! The keys for which a file is encrypted.
+
+use ecow::EcoString;
+
+/// The public identifiers of the keys in a `sops` block.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Recipients {
+    /// The key groups. Any key of a group decrypts that group's share of the data key.
+    pub groups: Vec<Vec<EcoString>>,
+    /// The number of shares that decryption requires.
+    pub threshold: usize,
+}
