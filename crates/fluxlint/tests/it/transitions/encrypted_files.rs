@@ -25,15 +25,16 @@ fn ciphertext(data: &str) -> String {
     format!("ENC[AES256_GCM,data:{data},iv:aXY=,tag:dGFn,type:str]")
 }
 
-/// Returns a file with one encrypted value, in the format that its name implies.
+/// Returns a file with one encrypted value, in the format that its name implies. It is encrypted
+/// for `recipient` and for the key of the cluster.
 fn encrypted_file(name: &str, data: &str, recipient: &str) -> String {
     let (value, mac) = (ciphertext(data), ciphertext(recipient));
     match name.rsplit('.').next().unwrap() {
         "env" => format!(
-            "USER={value}\nsops_age__list_0__map_recipient={recipient}\nsops_mac={mac}\nsops_version=3.9.0\n"
+            "USER={value}\nsops_age__list_0__map_recipient={recipient}\nsops_kms__list_0__map_arn=cluster\nsops_mac={mac}\nsops_version=3.9.0\n"
         ),
         "yaml" => format!(
-            "user: {value}\nsops:\n  age: [{{recipient: {recipient}}}]\n  mac: {mac}\n  version: 3.9.0\n"
+            "user: {value}\nsops:\n  age: [{{recipient: {recipient}}}]\n  kms: [{{arn: cluster}}]\n  mac: {mac}\n  version: 3.9.0\n"
         ),
         "ini" => {
             format!("[login]\nuser = {value}\n\n[sops]\nrecipient = {recipient}\nmac = {mac}\n")
@@ -41,7 +42,7 @@ fn encrypted_file(name: &str, data: &str, recipient: &str) -> String {
         extension => {
             let key = if extension == "json" { "user" } else { "data" };
             format!(
-                r#"{{"{key}": "{value}", "sops": {{"age": [{{"recipient": "{recipient}"}}], "mac": "{mac}", "version": "3.9.0"}}}}"#
+                r#"{{"{key}": "{value}", "sops": {{"age": [{{"recipient": "{recipient}"}}], "kms": [{{"arn": "cluster"}}], "mac": "{mac}", "version": "3.9.0"}}}}"#
             )
         }
     }
@@ -102,6 +103,31 @@ fn a_new_recipient_changes_nothing() {
         let generator = secret_generator(&format!("{field}: [{name}]"));
         let repo = repository(&[apps(&reader("secretRef"), &generator), new_recipient(name)]);
         assert_review(&repo, &[], 0, UNCHANGED);
+    }
+}
+
+#[test]
+fn a_file_for_other_keys_needs_a_look() {
+    let foreign = |name| encrypted_file(name, OLD, "age2").replace("cluster", "other");
+
+    let own = encrypted_file("login.json", OLD, "age1");
+    let generated = apps("", &secret_generator("files: [login.json]"))
+        + &file(
+            "apps/login.json",
+            &format!("«{own}|{}»", foreign("login.json")),
+        );
+
+    let data = format!(
+        "data: {{login.yaml: «{}|{}»}}",
+        BASE64_STANDARD.encode(encrypted_file("a.yaml", OLD, "age1")),
+        BASE64_STANDARD.encode(foreign("a.yaml"))
+    );
+    let embedded = apps(&object("v1", "Secret", "login", &data), "");
+
+    for files in [generated, embedded] {
+        let (_, text) = review(&repository(&[files]), &[]);
+        assert!(text.starts_with("check:"), "{text}");
+        assert_has(&text, "it lists `age2` and `other`");
     }
 }
 

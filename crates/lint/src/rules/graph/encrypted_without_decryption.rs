@@ -1,4 +1,4 @@
-//! FL-G012: encrypted content that Flux does not decrypt.
+//! FL-G012: encrypted content that the cluster does not decrypt.
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
@@ -6,6 +6,7 @@ use model::{Component, Identity, Problem, State};
 use yaml::Span;
 
 use crate::advice::premise::Premise;
+use crate::checks::encryption::{recipients, sealed};
 use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -15,7 +16,7 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Error,
     evidence: Evidence::Authoritative,
     question: FindingSource::Render,
-    summary: "a Kustomization applies a SOPS-encrypted manifest without decrypting it",
+    summary: "the cluster does not decrypt a SOPS file or a SealedSecret",
     check,
 };
 
@@ -26,6 +27,9 @@ const MAX_LISTED: usize = 8;
 const DECRYPTED_BY_OPERATOR: (&str, &str) = ("isindir.github.com", "SopsSecret");
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    sink.check_change(recipients::check);
+    sink.check_change(sealed::check);
+
     for (at, component) in linked.world.components.iter().enumerate() {
         let encrypted: Vec<(&Identity, Span)> = component
             .problems
