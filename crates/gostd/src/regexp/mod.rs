@@ -74,6 +74,35 @@ impl Regexp {
         out
     }
 
+    /// Expands `template` with the groups of the first match.
+    #[doc(hidden)]
+    pub fn expand_first(&self, text: &[u8], template: &[u8]) -> Option<Vec<u8>> {
+        let mut out = Vec::new();
+        self.expand(&mut out, template, &self.0.captures(text)?);
+        Some(out)
+    }
+
+    /// Returns the first group that `template` refers to and the pattern does not define.
+    #[doc(hidden)]
+    pub fn undefined_group<'t>(&self, template: &'t [u8]) -> Option<&'t str> {
+        let mut rest = template;
+        loop {
+            rest = rest.get(memchr::memchr(b'$', rest)? + 1..)?;
+            let Some((name, _)) = reference(rest) else {
+                rest = rest.strip_prefix(b"$").unwrap_or(rest);
+                continue;
+            };
+
+            let is_defined = match name.parse::<usize>() {
+                Ok(number) => number < self.0.captures_len(),
+                Err(_) => self.0.capture_names().any(|it| it == Some(name)),
+            };
+            if !is_defined {
+                return Some(name);
+            }
+        }
+    }
+
     fn expand(&self, out: &mut Vec<u8>, template: &[u8], captures: &regex::bytes::Captures<'_>) {
         let mut rest = template;
         while let Some(at) = memchr::memchr(b'$', rest) {

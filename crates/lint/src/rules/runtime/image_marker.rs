@@ -1,4 +1,4 @@
-//! FL-R025: no image automation acts on a marker.
+//! FL-R025: image automation does not update a marked value as intended.
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
@@ -6,6 +6,7 @@ use model::internal::MarkerFault;
 use model::{IgnoredInput, IgnoredReason};
 
 use crate::advice::correction::{Correction, Site, Witnesses};
+use crate::checks::images;
 use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink};
 
@@ -15,11 +16,13 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Warning,
     evidence: Evidence::Authoritative,
     question: FindingSource::Render,
-    summary: "no ImageUpdateAutomation acts on an image policy marker",
+    summary: "image automation does not update a marked value as intended",
     check,
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    images::markers::check(linked, sink);
+
     for input in &linked.world.ignored_inputs {
         let IgnoredReason::Marker(fault) = &input.reason else {
             continue;

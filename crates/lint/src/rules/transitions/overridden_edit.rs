@@ -1,4 +1,4 @@
-//! FL-D027: a patch or another layer of values overwrites an edit.
+//! FL-D027: a patch, another layer of values or an image automation overwrites an edit.
 
 use kubeapi::internal::workload::{Container, Source};
 use link::{Deployed, Linked};
@@ -7,7 +7,7 @@ use rustc_hash::FxHashSet;
 use transition::internal::Sides;
 use yaml::Node;
 
-use crate::checks::values;
+use crate::checks::{images, values};
 use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -17,7 +17,7 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Warning,
     evidence: Evidence::Authoritative,
     question: FindingSource::Render,
-    summary: "a patch or another layer of values overwrites an edit",
+    summary: "a patch, another layer of values or an image automation overwrites an edit",
     check: |_, sink| sink.check_change(check),
 };
 
@@ -31,6 +31,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     }
     report_empty_variables(change, sink);
     report_overridden_values(change, sink);
+    images::edits::check(change, sink);
 }
 
 fn report_overridden_values(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {

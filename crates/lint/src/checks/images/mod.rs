@@ -1,0 +1,7 @@
+//! Checks of ImagePolicies, and of the values that an ImageUpdateAutomation writes for them.
+
+pub(crate) mod edits;
+pub(crate) mod markers;
+pub(crate) mod policies;
+mod sample;
+mod selection;
