@@ -7,11 +7,17 @@ kinds:
     goTemplates:
       - field: &message spec.git.commit.messageTemplate
         when: object.apiVersion.endsWith('/v1')
-        data: [.AutomationObject, .Changed.Changes, .Changed.FileChanges, .Changed.Objects, .Values]
+        data: [.AutomationObject,
+          .Changed.Changes.*.NewValue, .Changed.Changes.*.OldValue, .Changed.Changes.*.Setter,
+          .Changed.FileChanges.*.*.*.NewValue, .Changed.FileChanges.*.*.*.OldValue, .Changed.FileChanges.*.*.*.Setter,
+          .Changed.Objects.*.*.NewValue, .Changed.Objects.*.*.OldValue, .Changed.Objects.*.*.Setter, .Values]
         effect: &uncommitted the automation fails at the next update, and commits nothing
       - field: *message
         when: "!object.apiVersion.endsWith('/v1')"
-        data: [.AutomationObject, .Changed.Changes, .Changed.FileChanges, .Changed.ImageResult, .Changed.Objects,
+        data: [.AutomationObject,
+          .Changed.Changes.*.NewValue, .Changed.Changes.*.OldValue, .Changed.Changes.*.Setter,
+          .Changed.FileChanges.*.*.*.NewValue, .Changed.FileChanges.*.*.*.OldValue, .Changed.FileChanges.*.*.*.Setter,
+          .Changed.ImageResult, .Changed.Objects.*.*.NewValue, .Changed.Objects.*.*.OldValue, .Changed.Objects.*.*.Setter,
           .Updated.Files, .Updated.Images, .Updated.Objects, .Values]
         effect: *uncommitted
   - group: external-secrets.io

@@ -12,6 +12,7 @@ use yaml::{Node, Span};
 
 use crate::advice::correction::{Correction, Site};
 use crate::finding::Subject;
+use crate::framework::supersession::Topic;
 use crate::message::{Message, message};
 use crate::query::change_set::Before;
 use crate::query::embedded::{is_verbatim, line_in};
@@ -56,6 +57,7 @@ pub(crate) struct Violation {
     is_existing: bool,
     help: EcoString,
     correction: Option<Correction>,
+    topic: Option<Topic>,
 }
 
 impl Violation {
@@ -72,6 +74,7 @@ impl Violation {
             notes: Vec::new(),
             help: EcoString::new(),
             correction: None,
+            topic: None,
         }
     }
 
@@ -110,6 +113,12 @@ impl Violation {
             quote: Some(text),
             ..self
         }
+    }
+
+    /// Names what it is about, for the rules that its rule supersedes.
+    pub fn covers(mut self, topic: Topic) -> Self {
+        self.topic = Some(topic);
+        self
     }
 
     pub fn help(mut self, text: impl Into<EcoString>) -> Self {
@@ -344,6 +353,7 @@ pub(crate) fn report(sink: &mut Sink<'_>, object: Deployed<'_>, key: &str, viola
             object.object.node.span
         }))
         .about(subject)
+        .covers(violation.topic)
         .details(violation.quote.filter(|_| is_open))
         .help(violation.help)
         .correct(violation.correction, is_written.then_some(value.span))

@@ -41,6 +41,8 @@ pub(crate) enum Topic {
     InvalidImage(EcoString),
     /// A value with which the kubelet does not start the pods of a workload.
     RefusedValue { workload: ObjectId, text: EcoString },
+    /// A Go template of an object.
+    Template { object: ObjectId, text: EcoString },
     /// The claims of a workload that only one pod or node can use.
     ExclusiveClaims(ObjectId),
     /// The name of a resource that is probably misspelt or removed.

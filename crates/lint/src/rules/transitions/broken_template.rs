@@ -8,6 +8,7 @@ use rustc_hash::FxHashMap;
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation};
+use crate::framework::supersession::Topic;
 use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -67,7 +68,12 @@ fn check_template(
             "`{field}` of {} {problem}",
             phrases::object(object.identity())
         );
-        Violation::new(Basis::Inferred, value, message).note(template.effect.as_str())
+        Violation::new(Basis::Inferred, value, message)
+            .note(template.effect.as_str())
+            .covers(Topic::Template {
+                object: object.id,
+                text: text.into(),
+            })
     };
 
     // The controller declares these variables, and the parser rejects undeclared ones.
@@ -97,9 +103,13 @@ fn check_template(
     let (present, mut missing): (Vec<_>, Vec<_>) =
         inputs.iter().partition(|path| has_data(template, path));
     missing.truncate(MAX_MISSING);
+    // The fields below a missing one are not further mistakes.
+    let parents: Vec<_> = missing.iter().map(|path| format!("{path}.")).collect();
+    missing.retain(|path| !parents.iter().any(|parent| path.starts_with(parent)));
+
     for path in present.into_iter().chain(missing) {
         facts.require(&[field, path], has_data(template, path), || {
-            let known = template.data.join("`, `");
+            let known = alternatives(template, path).join("`, `");
             violation(&format!("reads `{path}`, which does not exist"))
                 .word(path)
                 .help(eco_format!("the template's data has `{known}`"))
@@ -114,6 +124,19 @@ fn has_data(template: &GoTemplate, path: &str) -> bool {
         known.zip(path.split('.').skip(1)).all(|(a, b)| a == b)
     };
     template.data.is_empty() || template.data.iter().any(|known| overlaps(known))
+}
+
+/// Returns the paths of the data with at most as many levels of `range` as a missing one.
+fn alternatives(template: &GoTemplate, missing: &str) -> Vec<String> {
+    let levels = missing.split(".*").count();
+    let item = missing.rfind(".*").map_or("", |end| &missing[..end]);
+
+    let mut paths = Vec::new();
+    for known in template.data.iter().filter(|it| it.starts_with(item)) {
+        paths.push(Vec::from_iter(known.split(".*").take(levels)).join(".*"));
+    }
+    paths.dedup();
+    paths
 }
 
 /// Whether an unknown value is inside an action, where it takes part in the syntax.
