@@ -216,14 +216,12 @@ impl Controller {
         conditions.extend(self.releases.iter().map(|it| &it.when));
         conditions.extend(self.features.iter().map(|it| &it.when));
         conditions.extend(self.refuses.iter().map(|it| &it.allowed_by));
-        let conditions = conditions
-            .into_iter()
-            .flatten()
-            .chain(self.refuses.iter().map(|it| &it.when));
+        let conditions = conditions.into_iter().flatten();
         let lists = self.features.iter().flat_map(|it| &it.namespaces);
         conditions
             .map(|it| (it, Use::Condition))
             .chain(lists.map(|it| (it, Use::Keys)))
+            .chain(self.refuses.iter().map(|it| (&it.when, Use::Failure)))
             .chain(self.serves.iter().map(|it| (it, Use::Failure)))
             .collect()
     }

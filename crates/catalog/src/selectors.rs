@@ -27,6 +27,8 @@ pub(crate) struct SelectorRule {
     pub matches: Option<Expression>,
     #[serde(default)]
     required: bool,
+    #[serde(default)]
+    wildcard: bool,
     effect: Option<String>,
 }
 
@@ -74,6 +76,11 @@ impl<'a> Selector<'a> {
     /// Whether it must select something. Otherwise, each object of its kinds must be selected by one.
     pub fn is_required(&self) -> bool {
         self.rule.required
+    }
+
+    /// Whether it selects whatever a namespace has, and so may be meant for future objects.
+    pub fn is_wildcard(&self) -> bool {
+        self.rule.wildcard
     }
 
     /// Whether objects name the one that is to select them, so that no other can.

@@ -215,7 +215,7 @@ rules! {
             invalid_value: Some(InvalidValue::Symptom)
         },
         "FL-R041" competing_autoscalers { blocking: Blocking::Never },
-        "FL-R042" refused_value { is_about_value: true },
+        "FL-R042" refused_value { is_about_value: true, superseded_by: Some("FL-D042") },
     }
     substitution: ORDINARY {
         "FL-S001" undefined_variable {

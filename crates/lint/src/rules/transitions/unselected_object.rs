@@ -40,8 +40,12 @@ struct Selectors<'a> {
 }
 
 fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
-    // A change that cannot affect any connection edits no labels or selectors either.
-    if change.connections.is_empty() {
+    // An edited selector counts as a change of connections, but the labels of a release do not.
+    let labels = ["metadata", "labels"];
+    let mut edits = change.edited_pairs();
+    if change.connections.is_empty()
+        && edits.all(|it| it.base.field(&labels) == it.head.field(&labels))
+    {
         return;
     }
 
@@ -76,12 +80,26 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         }
     }
 
+    let removed: FxHashSet<_> = change.removed().map(kind_and_name).collect();
+    let moved = change
+        .added()
+        .map(kind_and_name)
+        .filter(|it| removed.contains(it));
+    let moved_kinds: FxHashSet<_> = moved.map(|(kind, _)| kind).collect();
+
     for required in head.all.iter().filter(|it| it.selector.is_required()) {
         let Owned { owner, selector } = required;
+        // A wildcard misses nothing if its last object is removed, but it does if that moves.
+        let kinds = if selector.is_wildcard() {
+            &moved_kinds
+        } else {
+            &touched_kinds
+        };
         let is_affected =
-            change.is_edited(*owner) || selector.kinds().any(|it| touched_kinds.contains(it.kind));
+            change.is_edited(*owner) || selector.kinds().any(|it| kinds.contains(it.kind));
         if is_affected
             && let Some(candidate) = head.missed(required)
+            && !head.is_spare(required, candidate)
             && !change
                 .earlier(*owner)
                 .is_some_and(|old| base.misses_with(old, selector.node()))
@@ -89,6 +107,10 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             report_empty(required, &candidate.identity().kind, sink);
         }
     }
+}
+
+fn kind_and_name(object: Deployed<'_>) -> (&str, &str) {
+    (&object.identity().kind, &object.identity().name)
 }
 
 fn report_unselected(
@@ -225,6 +247,26 @@ impl<'a> Selectors<'a> {
         let kinds = owned.selector.kinds();
         let objects = kinds.flat_map(|it| self.linked.objects_of_kind(it.group, it.kind));
         first_if_none(objects.filter_map(|it| Some((it, self.test(owned, it)?))))
+    }
+
+    /// Whether a wildcard that selects nothing is probably meant for objects that are not rendered,
+    /// or is one of a series that covers each namespace.
+    fn is_spare(&self, owned: &Owned<'_>, candidate: Deployed<'_>) -> bool {
+        if !owned.selector.is_wildcard() {
+            return false;
+        }
+
+        let mut components = self.linked.world.components.iter();
+        if components.any(|it| !it.is_rendered() && !it.key.kind.installs_chart()) {
+            return true;
+        }
+
+        self.all.iter().any(|other| {
+            other.selector.is_wildcard()
+                && kind_and_name(other.owner) == kind_and_name(owned.owner)
+                && self.test(other, candidate).is_some()
+                && self.missed(other).is_none()
+        })
     }
 
     /// Whether an object has a selector with this value that selects none of its candidates.
