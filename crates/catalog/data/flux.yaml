@@ -18,7 +18,7 @@ kinds:
 
   - group: source.toolkit.fluxcd.io
     kind: "*"
-    needs: &credentials
+    needs:
       - kind: Secret
         field:
           - spec.secretRef|certSecretRef|proxySecretRef
@@ -61,62 +61,6 @@ kinds:
     needs:
       - {kind: *sources, field: spec.sources, effect: it generates no artifacts}
 
-  - group: notification.toolkit.fluxcd.io
-    kind: Alert
-    unless: object.spec.suspend
-    refers:
-      - kind: notification.toolkit.fluxcd.io/Provider
-        field: spec.providerRef
-        effect: no notification is sent ("failed to read provider")
-    mentions:
-      - kind: &subjects
-          - kustomize.toolkit.fluxcd.io/Kustomization
-          - helm.toolkit.fluxcd.io/HelmRelease
-          - image.toolkit.fluxcd.io/ImagePolicy
-          - image.toolkit.fluxcd.io/ImageRepository
-          - image.toolkit.fluxcd.io/ImageUpdateAutomation
-          - source.toolkit.fluxcd.io/Bucket
-          - source.toolkit.fluxcd.io/GitRepository
-          - source.toolkit.fluxcd.io/HelmRepository
-          - source.toolkit.fluxcd.io/OCIRepository
-        field: spec.eventSources
-  - group: notification.toolkit.fluxcd.io
-    kind: Provider
-    unless: object.spec.suspend
-    refers:
-      - {kind: Secret, field: spec.secretRef|certSecretRef|proxySecretRef, effect: no notification is sent ("failed to read secret")}
-      - {kind: ServiceAccount, field: spec.serviceAccountName, effect: no notification is sent}
-  - group: notification.toolkit.fluxcd.io
-    kind: Receiver
-    unless: object.spec.suspend
-    unhealthyUntilReconciled: true
-    needs:
-      - {kind: Secret, field: spec.secretRef, keys: token, effect: the webhook is not served ("unable to read token")}
-    refers:
-      - kind: *subjects
-        field: spec.resources
-        # helm-controller creates HelmCharts.
-        unless: kind == 'HelmChart'
-        severity: warning
-        effect: the webhook fails ("unable to read")
-
-  - group: image.toolkit.fluxcd.io
-    kind: ImageRepository
-    unhealthyUntilReconciled: true
-    needs: *credentials
-    allows: {selectors: spec.accessFrom.namespaceSelectors}
-  - group: image.toolkit.fluxcd.io
-    kind: ImagePolicy
-    unless: object.spec.suspend
-    refers:
-      - {kind: image.toolkit.fluxcd.io/ImageRepository, field: spec.imageRepositoryRef, effect: the policy selects no image}
-  - group: image.toolkit.fluxcd.io
-    kind: ImageUpdateAutomation
-    unless: object.spec.suspend
-    refers:
-      - {kind: *sources, field: spec.sourceRef, effect: no image is updated}
-      - {kind: Secret, field: spec.git.commit.signingKey.secretRef, effect: no commit can be signed}
-
 # `flux bootstrap` creates these, also for a repository that lacks their manifests.
 preexisting:
   - {kind: kustomize.toolkit.fluxcd.io/Kustomization, names: flux-system}
@@ -124,16 +68,3 @@ preexisting:
 installs:
   - {projects: flux-operator, groups: fluxcd.controlplane.io}
 addsKeys: [fluxcd.controlplane.io/copyFrom, fluxcd.controlplane.io/convertKubeConfigFrom]
-
-controllers:
-  - name: image-automation-controller
-    images: fluxcd/image-automation-controller
-    # internal/source/source.go. For `v1`, the version is certain without the controller; see templates.yaml.
-    refuses:
-      - name: outdated
-        kind: image.toolkit.fluxcd.io/ImageUpdateAutomation
-        field: spec.git.commit.messageTemplate
-        when: "!object.apiVersion.endsWith('/v1') && self.matches('[{][{]([^}*]*[ ($])?[.](Updated|Changed[.]ImageResult)[^[:word:]]')"
-        versions: ">=1.0"
-        effect: "`.Updated` and `.Changed.ImageResult` are removed, so the automation stalls at the next update"
-        help: use `.Changed.Changes`, whose items have `OldValue` and `NewValue`

@@ -42,20 +42,6 @@ kinds:
             || name.startsWith('*.') && self.hostname.endsWith(name.substring(1)))
         effect: no listener serves any of its hostnames ("NoMatchingListenerHostname")
 
-  - group: notification.toolkit.fluxcd.io
-    kind: Alert
-    selects:
-      - kind: [helm.toolkit.fluxcd.io/HelmRelease, kustomize.toolkit.fluxcd.io/Kustomization, source.toolkit.fluxcd.io/GitRepository, source.toolkit.fluxcd.io/OCIRepository]
-        field: spec.eventSources
-        when: has(self.matchLabels)
-        namespaces: "*"
-        among: target.kind == self.kind
-        matches: >-
-          target.metadata.namespace == self.?namespace.orValue(ns)
-          && self.matchLabels.all(label, label.contains('.fluxcd.io/') || target.metadata.labels[label] == self.matchLabels[label])
-        required: true
-        effect: it sends no notification for this source
-
   - group: grafana.integreatly.org
     kind: [GrafanaAlertRuleGroup, GrafanaContactPoint, GrafanaDashboard, GrafanaDatasource, GrafanaFolder]
     selects:
