@@ -26,14 +26,12 @@ fn serious_changes(is_permanent: bool) -> [(String, &'static str); 3] {
     ]
 }
 
-/// Offline, no image is looked up, which would hold an update for another reason.
+/// Accepts FL-D041 too, which holds these changes for an unchecked image or for being no update.
 fn automerge_of(change: &str, words: &[String]) -> Outcome {
-    let change = if change.contains(".fluxlint.yaml") {
-        change.to_owned()
-    } else {
-        change.to_owned() + &config("rules: {FL-D041: off}")
-    };
-    review(&change, accepting(automerge(), words))
+    let mut accepted = review(change, automerge()).words();
+    accepted.retain(|word| word.starts_with("FL-D041"));
+    accepted.extend_from_slice(words);
+    review(change, accepting(automerge(), &accepted))
 }
 
 #[test]
@@ -77,7 +75,7 @@ fn a_change_cannot_make_an_earlier_suppression_permanent_for_itself() {
 #[test]
 fn an_earlier_suppression_of_anything_else_is_only_named() {
     let change = repository(&web("«Always|Sometimes» # fluxlint: ignore FL-V004 later"));
-    review(&change, automerge())
+    automerge_of(&change, &[])
         .assert(Verdict::Safe, false)
         .says("silenced: FL-V004 ")
         .says("(by the comment at apps/all.yaml:14)");
@@ -104,7 +102,7 @@ fn a_comment_that_moves_to_another_cluster_or_container_is_the_changes_own() {
     );
 
     for change in [clusters.concat(), repository(&(web(&leaves) + &sidecar))] {
-        review(&change, automerge())
+        automerge_of(&change, &[])
             .assert(Verdict::Check, true)
             .says("adds a suppression comment");
     }
@@ -124,7 +122,7 @@ fn a_silenced_note_is_listed_and_holds_nothing() {
         "ignore: [{rule: FL-D037, reason: fine}]",
         "«|rules: {FL-D037: off}»",
     ] {
-        let outcome = review(&(repository(&pod) + &config(settings)), automerge());
+        let outcome = automerge_of(&(repository(&pod) + &config(settings)), &[]);
         outcome.assert(Verdict::Safe, false);
         assert_eq!(outcome.rules("silenced"), ["FL-D037"]);
     }
