@@ -84,7 +84,7 @@ pub mod internal {
     pub use crate::selectors::Selector;
     pub use crate::stored::{Stored, stored_values};
     pub use crate::versions::{
-        Size, Unsized, VersionStep, is_hash, numbers as version_numbers, split_image,
+        Size, StepKind, VersionStep, is_hash, numbers as version_numbers, split_image,
     };
     pub use crate::word_list::{Position, WordList};
 

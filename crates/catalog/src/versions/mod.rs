@@ -10,7 +10,7 @@ use kubeapi::internal::image::ImageParts;
 use self::tag::Tag;
 pub use self::tag::is_hash;
 
-/// The size of an update.
+/// The size of an update. Of several in one tag, the last in this order counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Size {
     /// Only the digest or the registry changes.
@@ -19,12 +19,12 @@ pub enum Size {
     Patch,
     /// The second number rises.
     Minor,
+    /// The tags are no versions, as with the hash of a commit, or are not comparable.
+    Unknown,
     /// The first number rises.
     Major,
     /// The version falls.
     Downgrade,
-    /// The tags are no versions, as with the hash of a commit, or are not comparable.
-    Unknown,
 }
 
 /// The step from one version to another.
@@ -33,7 +33,7 @@ pub struct VersionStep {
     /// Its size.
     pub size: Size,
     /// What else is known about a step of unknown size.
-    pub kind: Option<Unsized>,
+    pub kind: Option<StepKind>,
     /// Whether the second number rises while the first is 0, which may break anything.
     pub is_below_one: bool,
     /// Whether the second number rises by more than one.
@@ -42,7 +42,7 @@ pub struct VersionStep {
 
 /// A step whose versions do not show its size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unsized {
+pub enum StepKind {
     /// A timestamp or a build number rises.
     Build,
     /// A tag without a version, such as `latest`, gets another digest.
@@ -88,8 +88,8 @@ impl From<Size> for VersionStep {
     }
 }
 
-impl From<Unsized> for VersionStep {
-    fn from(kind: Unsized) -> Self {
+impl From<StepKind> for VersionStep {
+    fn from(kind: StepKind) -> Self {
         VersionStep {
             kind: Some(kind),
             ..Size::Unknown.into()
@@ -112,7 +112,7 @@ impl VersionStep {
         let mut step = VersionStep::from(Size::Patch);
         step.include(&[old.major, old.minor], &[new.major, new.minor]);
         if step.size != Size::Major && old.pre.is_empty() && !new.pre.is_empty() {
-            return Unsized::Prerelease.into();
+            return StepKind::Prerelease.into();
         }
         step
     }
@@ -122,17 +122,24 @@ impl VersionStep {
         let (old, new) = (ImageParts::new(old), ImageParts::new(new));
         let has_same_content = old.digest.is_some() && old.digest == new.digest;
         if !has_same_content && image_path(old.repository) != image_path(new.repository) {
-            return Unsized::OtherImage.into();
+            return StepKind::OtherImage.into();
+        }
+        if old.tag == new.tag && old.digest.is_some() && new.digest.is_none() {
+            return Size::Unknown.into();
         }
         Self::of_tags(old.tag.unwrap_or("latest"), new.tag.unwrap_or("latest"))
     }
 
     /// Compares two tags, which may be followed by `@` and a digest.
     pub fn of_tags(old: &str, new: &str) -> Self {
-        let [old, new] = [old, new].map(|tag| tag.split('@').next().unwrap_or_default());
+        let [old, new] = [old, new].map(|text| match text.split_once('@') {
+            Some((tag, pin)) if pin.starts_with("sha256:") || is_hash(pin) => tag,
+            _ => text,
+        });
+
         match (Tag::parse(old), Tag::parse(new)) {
             (Some(_), _) if old == new => Size::Digest.into(),
-            (None, _) if old == new => Unsized::Moving.into(),
+            (None, _) if old == new => StepKind::Moving.into(),
             (Some(old), Some(new)) if old.versions.is_empty() || new.versions.is_empty() => {
                 Self::of_builds(&old, &new)
             }
@@ -151,7 +158,7 @@ impl VersionStep {
         }
 
         match new.counters.cmp(&old.counters) {
-            Ordering::Greater => Unsized::Build.into(),
+            Ordering::Greater => StepKind::Build.into(),
             Ordering::Less => Size::Downgrade.into(),
             Ordering::Equal => Size::Unknown.into(),
         }
@@ -175,7 +182,7 @@ impl VersionStep {
         let enters_prerelease = old.prerelease.is_none() && new.prerelease.is_some();
         match step.size {
             Size::Digest => size_within_version(old, new).into(),
-            Size::Patch | Size::Minor if enters_prerelease => Unsized::Prerelease.into(),
+            Size::Patch | Size::Minor if enters_prerelease => StepKind::Prerelease.into(),
             _ => step,
         }
     }

@@ -62,6 +62,7 @@ struct Piece<'a> {
     text: &'a str,
     /// Whether no separator precedes it.
     is_attached: bool,
+    follows_dot: bool,
 }
 
 impl Piece<'_> {
@@ -81,8 +82,10 @@ impl Tag {
 
         let mut pieces = Vec::new();
         for part in text.split(['-', '_', '+', ' ']) {
-            if is_hash(part) {
-                tag.hashes.push(part.into());
+            let (start, last) = part.rsplit_once('.').unwrap_or(("", part));
+            if is_hash(last) {
+                tag.hashes.push(last.into());
+                split_part(start, &mut pieces);
             } else {
                 split_part(part, &mut pieces);
             }
@@ -124,14 +127,16 @@ impl Tag {
     fn read_versions(&mut self, pieces: &[Piece<'_>]) -> Option<()> {
         self.versions.push(pieces.first()?.numbers()?);
 
-        // The number in `pg17` is a version, and those in `ls20`, `rc.1` and `-2` count builds.
+        // The numbers in `pg17` and `jdk-21` are versions. Those in `ls20`, `gke.1` and `-2` count builds.
         let mut follows_variant = false;
         let mut follows_stage = false;
         for (index, piece) in pieces.iter().enumerate().skip(1) {
             if piece.is_number() {
                 let numbers = piece.numbers()?;
                 let is_dotted = numbers.len() > 1 && !is_build_number(numbers[0]);
-                if is_dotted && !follows_stage || follows_variant && piece.is_attached {
+                if is_dotted && !follows_stage
+                    || follows_variant && !piece.follows_dot && !is_build_number(numbers[0])
+                {
                     self.versions.push(numbers);
                 } else {
                     self.counters.extend(numbers);
@@ -171,7 +176,7 @@ fn split_part<'a>(part: &'a str, pieces: &mut Vec<Piece<'a>>) {
     let is_digit = |c: char| c.is_ascii_digit();
 
     let mut rest = part.trim_start_matches('.');
-    let mut is_attached = false;
+    let (mut is_attached, mut follows_dot) = (false, false);
     while !rest.is_empty() {
         let mut with_digits = REVISIONS.iter().filter(|word| word.contains(is_digit));
         let end = if let Some(word) = with_digits.find(|word| rest.starts_with(*word)) {
@@ -184,11 +189,16 @@ fn split_part<'a>(part: &'a str, pieces: &mut Vec<Piece<'a>>) {
 
         let text = rest[..end.unwrap_or(rest.len())].trim_end_matches('.');
         if text != "v" {
-            pieces.push(Piece { text, is_attached });
+            pieces.push(Piece {
+                text,
+                is_attached,
+                follows_dot,
+            });
         }
 
         let after = &rest[text.len()..];
-        is_attached = !after.starts_with('.');
+        follows_dot = after.starts_with('.');
+        is_attached = !follows_dot;
         rest = after.trim_start_matches('.');
     }
 }

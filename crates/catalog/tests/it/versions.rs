@@ -1,6 +1,6 @@
 //! The sizes of updates.
 
-use catalog::internal::{Size, Unsized, VersionStep};
+use catalog::internal::{Size, StepKind, VersionStep};
 
 /// Pairs of tags, each with the older one first.
 const UPDATES: &[(&str, &str, Size)] = &[
@@ -13,6 +13,9 @@ const UPDATES: &[(&str, &str, Size)] = &[
     ("ubi9-1.2.0", "ubi9-2.0.0", Size::Major),
     ("14-vectorchord0.4.3", "14-vectorchord1.0.0", Size::Major),
     ("0.8.0-pg16", "0.8.1-pg17", Size::Major),
+    ("1.4.0-postgres-16", "1.4.0-postgres-17", Size::Major),
+    ("1.0.0-alpine3", "2.0.0-alpine3.20", Size::Major),
+    ("v1.4.0-eksbuild.1", "v1.4.0-eksbuild.2", Size::Patch),
     ("2.5.0-jdk17", "2.5.1-jdk21", Size::Major),
     ("1.2.0-build.1", "1.2.0-build.2", Size::Patch),
     ("12.0.0", "12.0.0-security-01", Size::Patch),
@@ -57,7 +60,7 @@ fn timestamps_and_build_numbers_have_only_an_order() {
     ] {
         assert_eq!(
             VersionStep::of_tags(old, new),
-            Unsized::Build.into(),
+            StepKind::Build.into(),
             "{old}"
         );
         assert_eq!(Size::between(new, old), Size::Downgrade, "{old}");
@@ -76,11 +79,11 @@ fn what_is_not_understood_has_no_size() {
         ("1.0", "latest", None),
         ("20260101", "202501011200", None),
         ("20260101-pg16", "20260202-pg17", None),
-        ("1.2.0", "1.3.0-rc.1", Some(Unsized::Prerelease)),
-        ("1.0.0", "1.1.0-dev.3", Some(Unsized::Prerelease)),
-        ("2026.1.3", "2026.2.0b1", Some(Unsized::Prerelease)),
-        ("latest@sha256:a", "latest@sha256:b", Some(Unsized::Moving)),
-        ("alpine3.22", "alpine3.22", Some(Unsized::Moving)),
+        ("1.2.0", "1.3.0-rc.1", Some(StepKind::Prerelease)),
+        ("1.0.0", "1.1.0-dev.3", Some(StepKind::Prerelease)),
+        ("2026.1.3", "2026.2.0b1", Some(StepKind::Prerelease)),
+        ("latest@sha256:a", "latest@sha256:b", Some(StepKind::Moving)),
+        ("alpine3.22", "alpine3.22", Some(StepKind::Moving)),
     ] {
         let step = VersionStep::of_tags(old, new);
         assert_eq!(
@@ -97,7 +100,7 @@ fn any_suffix_of_a_chart_is_a_prerelease() {
         ("1.2.0", "1.2.0-1", Size::Downgrade.into()),
         ("1.2.0-rc.3", "1.2.0-rc.1", Size::Downgrade.into()),
         ("1.2.0-custom", "1.2.0", Size::Patch.into()),
-        ("1.2.0", "1.3.0-custom", Unsized::Prerelease.into()),
+        ("1.2.0", "1.3.0-custom", StepKind::Prerelease.into()),
         ("v1.2", "2.0.0-rc.1", Size::Major.into()),
     ] {
         assert_eq!(VersionStep::of_charts(old, new), step, "{old} → {new}");
@@ -107,7 +110,7 @@ fn any_suffix_of_a_chart_is_a_prerelease() {
 #[test]
 fn another_publisher_is_another_image() {
     let step = VersionStep::of_images("bitnami/redis:8.0", "library/redis:8.0");
-    assert_eq!(step, Unsized::OtherImage.into());
+    assert_eq!(step, StepKind::OtherImage.into());
 
     let size = Size::between_images("redis:8.0", "mirror.example.org/library/redis:8.1");
     assert_eq!(size, Size::Minor);

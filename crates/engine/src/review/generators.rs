@@ -3,6 +3,8 @@
 use model::internal::KUSTOMIZATION_FILES;
 use vfs::Tree;
 
+use crate::{Comparison, Snapshot};
+
 /// The kind of object that is generated from a file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Generated {
@@ -12,6 +14,38 @@ pub enum Generated {
     ConfigMap,
     /// A `secretGenerator` does.
     Secret,
+}
+
+/// Whether a file is the content of a generated Secret in either revision.
+pub(crate) fn is_secret_input(comparison: &Comparison, path: &str) -> bool {
+    let mut trees = comparison
+        .trees()
+        .into_iter()
+        .flat_map(|it| it.into_array());
+    trees.any(|tree| generated_from(tree, path) == Generated::Secret)
+        || fills_secret(comparison.base(), path)
+        || fills_secret(comparison.head(), path)
+}
+
+/// Whether a Secret that is defined elsewhere has a value from a file. This finds a generator in
+/// any directory, if its build succeeds.
+fn fills_secret(snapshot: &Snapshot, path: &str) -> bool {
+    let is_in_file = |node: &yaml::Node| {
+        let file = snapshot.source_map().get(node.span.file);
+        file.is_some_and(|file| file.name == path)
+    };
+
+    let components = snapshot.entrypoints().iter().flat_map(|it| &it.components);
+    components
+        .flat_map(model::Component::objects)
+        .filter(|object| {
+            object.identity.kind == "Secret"
+                && object.template.is_none()
+                && !is_in_file(&object.node)
+        })
+        .filter_map(|secret| secret.node.get("data"))
+        .flat_map(yaml::Node::entries)
+        .any(|entry| is_in_file(&entry.value))
 }
 
 /// Looks for a file among the generators of the kustomization files above it.

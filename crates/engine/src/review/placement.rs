@@ -15,6 +15,7 @@ use yaml::Span;
 use yaml::internal::{Edit, Hop, Operation};
 
 use super::edits::{BASE, Edits, HEAD, Hunk, Line, is_kustomization, parent};
+use super::generators::is_secret_input;
 use super::quote::Quoter;
 use crate::{Comparison, Snapshot};
 
@@ -36,6 +37,14 @@ pub(crate) fn place_findings(comparison: &Comparison, results: &mut [EntrypointR
     let edits = Edits::new(trees, maps);
     let entries = [BASE, HEAD].map(|side| changed_entries(&edits, trees[side], side));
     let (quoter, mut spans) = (Quoter::new(comparison), HashMap::new());
+    let quote = |line: Line| {
+        // The redactor does not know every part of a file that becomes a Secret.
+        if is_secret_input(comparison, &edits.path(line.side, line.span)?) {
+            return None;
+        }
+        quoter.span(line, &edits)
+    };
+
     let only_line = LazyCell::new(|| edits.only_line());
     for (result, compared) in results.iter_mut().zip(comparison.entrypoints()) {
         let causes = Causes {
@@ -65,9 +74,7 @@ pub(crate) fn place_findings(comparison: &Comparison, results: &mut [EntrypointR
                 None => causes.of_finding(finding),
             };
             if let Some(line) = line.or_else(|| *only_line)
-                && let Some(span) = *spans
-                    .entry(line)
-                    .or_insert_with(|| quoter.span(line, &edits))
+                && let Some(span) = *spans.entry(line).or_insert_with(|| quote(line))
             {
                 let is_removed = line.side == BASE;
                 let is_about_base = deleted.is_some() || finding.rule == lint::internal::DATA_LOSS;

@@ -6,16 +6,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::internal::split_image;
 use ecow::{EcoString, eco_format};
 use link::internal::{Catalog, resource};
-use model::{Component, ImageRef, Object, RenderedEntrypoint};
+use model::{Component, Object, RenderedEntrypoint};
 use transition::Compared;
 use transition::internal::ImageUpdate;
 use yaml::{Node, Span, Step};
 
-use crate::comparison::touched::{Touched, touched_objects};
+use super::named_images;
+use crate::comparison::touched::touched_objects;
 
 /// An image reference in an object.
-struct Image {
-    reference: EcoString,
+pub(super) struct Image {
+    pub reference: EcoString,
     span: Span,
 }
 
@@ -73,97 +74,16 @@ pub(super) fn updates(compared: Compared<'_>) -> Vec<ImageUpdate> {
                 });
             }
         }
+    }
 
-        found.extend(named_updates(catalog, touched));
+    // A ConfigMap with Helm values or variables only passes its images on.
+    let pulled = BTreeSet::from_iter(found.iter().map(|it| (it.old.clone(), it.new.clone())));
+    for touched in touched_objects(compared) {
+        let named = named_images::updates(catalog, touched).into_iter();
+        found.extend(named.filter(|it| !pulled.contains(&(it.old.clone(), it.new.clone()))));
     }
 
     found
-}
-
-/// Returns the new versions of the images that an object names outside its containers. Only the
-/// old version shows that such a value is an image, so a new value is no update.
-fn named_updates(catalog: &Catalog, touched: Touched<'_>) -> Vec<ImageUpdate> {
-    let Some(old) = touched.old else {
-        return Vec::new();
-    };
-    let earlier = named_images(catalog, old);
-
-    let mut found = Vec::new();
-    for (place, new) in named_images(catalog, touched.new) {
-        let mut candidates = earlier.get(&place).into_iter().chain(earlier.values());
-        if !earlier.values().any(|old| old.reference == new.reference)
-            && let Some(old) = candidates.find(|old| old.repository() == new.repository())
-        {
-            found.push(ImageUpdate {
-                object: touched.id,
-                place,
-                old: Some(old.reference.clone()),
-                new: new.reference,
-                span: new.span,
-            });
-        }
-    }
-    found
-}
-
-/// Returns the further values of an object that have the form of an image with its registry, such
-/// as an image volume, a Crossplane package, or the image that an operator is to run.
-fn named_images(catalog: &Catalog, object: &Object) -> Images {
-    let mut found = Images::new();
-    let identity = &object.identity;
-    let is_relevant = !object.is_skipped()
-        && !object.is_test_hook()
-        && !kubeapi::is_flux(&identity.group)
-        && !transition::is_crd(identity)
-        && identity.kind != "Secret";
-    if !is_relevant {
-        return found;
-    }
-
-    let pulled = LazyCell::new(|| images(catalog, object));
-    let is_builtin = kubeapi::is_builtin(&identity.group);
-    object.node.each_scalar(&mut |path, value| {
-        let text = value.as_str().unwrap_or_default();
-        let reference = text.rsplit('=').next().unwrap_or_default();
-        let is_image = match path {
-            [Step::Key("metadata"), ..] => false,
-            // A container's image is not among the pulled ones if its policy is `Never`.
-            [.., Step::Index(_), Step::Key("image")] if is_builtin => false,
-            [.., Step::Key("image"), Step::Key("reference")] => is_tagged_image(text),
-            _ => !text.contains(char::is_whitespace) && has_registry(reference),
-        };
-
-        if is_image && !pulled.values().any(|image| image.reference == reference) {
-            let image = Image {
-                reference: reference.into(),
-                span: value.span,
-            };
-            found.insert(eco_format!("{}", yaml::display_path(path)), image);
-        }
-    });
-    found
-}
-
-fn has_registry(text: &str) -> bool {
-    let Some((host, path)) = text.split_once('/') else {
-        return false;
-    };
-    host.contains(['.', ':'])
-        && path.contains(':')
-        && is_tagged_image(text)
-        && ImageRef::parse(text).is_some()
-}
-
-/// Returns the values of an entrypoint that may be images, besides [`all_images`].
-pub(super) fn all_named_images(
-    catalog: &Catalog,
-    rendered: &RenderedEntrypoint,
-) -> BTreeSet<EcoString> {
-    let objects = rendered.components.iter().flat_map(Component::objects);
-    objects
-        .flat_map(|object| named_images(catalog, object).into_values())
-        .map(|image| image.reference)
-        .collect()
 }
 
 pub(super) fn all_images(catalog: &Catalog, rendered: &RenderedEntrypoint) -> BTreeSet<EcoString> {
@@ -184,7 +104,7 @@ fn removed_images(compared: Compared<'_>) -> Vec<Image> {
 }
 
 /// Returns the images that the pods of an object pull.
-fn images(catalog: &Catalog, object: &Object) -> Images {
+pub(super) fn images(catalog: &Catalog, object: &Object) -> Images {
     let mut found = Images::new();
     if object.is_skipped() || object.is_test_hook() {
         return found;

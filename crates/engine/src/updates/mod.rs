@@ -4,6 +4,7 @@ mod charts;
 mod edits;
 mod images;
 mod markdown;
+mod named_images;
 mod notes;
 mod registries;
 mod resources;

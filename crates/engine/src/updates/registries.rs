@@ -13,7 +13,8 @@ use source::internal::{Identity, image_description, image_digest};
 use source::{Fetcher, UrlRewrites};
 use transition::internal::{ImageDescription, ImageLookup, ImageUpdate, Sides, Updates};
 
-use super::images::{all_images, all_named_images};
+use super::images::all_images;
+use super::named_images::all_named_images;
 use crate::comparison::Revision;
 use crate::render::network;
 use crate::{Comparison, Error, Project, RenderOptions, Snapshot, pool};

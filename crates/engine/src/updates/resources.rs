@@ -6,14 +6,14 @@ use transition::Compared;
 use transition::internal::{Sides, Updates, VersionUpdate};
 use yaml::Step;
 
-use super::edits::KnownSteps;
+use super::edits::known::KnownSteps;
 use super::edits::values::{Difference, differences};
 use super::edits::versions;
 use crate::comparison::touched::{Touched, touched_objects};
 
 /// Returns the changed versions, besides the charts and images that are among `updates`.
 pub(super) fn versions(compared: Compared<'_>, updates: &Updates) -> Vec<VersionUpdate> {
-    let known = KnownSteps::new(updates);
+    let known = KnownSteps::new(compared, updates);
 
     let mut found = Vec::new();
     for Touched { id, old, new, .. } in touched_objects(compared) {
@@ -28,8 +28,11 @@ pub(super) fn versions(compared: Compared<'_>, updates: &Updates) -> Vec<Version
             continue;
         };
 
-        // A Kustomization only passes its tags on.
-        let is_intermediate = new.identity.kind == "Kustomization";
+        // These kinds only pass their tags on.
+        let is_intermediate = matches!(
+            new.identity.kind.as_str(),
+            "Kustomization" | "ResourceSet" | "HelmRelease"
+        );
         let nodes = Sides {
             base: &*old.node,
             head: &*new.node,
@@ -40,7 +43,7 @@ pub(super) fn versions(compared: Compared<'_>, updates: &Updates) -> Vec<Version
             if let Some(value) = difference.values.head
                 && let Some(version) = versions::read(difference).versions.pop()
                 && value.text() == Some(&version.versions[1])
-                && !(is_intermediate && known.contains(&version.versions))
+                && !(is_intermediate && known.explains(&version.versions, None))
             {
                 found.push(VersionUpdate {
                     component: id.component(),
@@ -56,8 +59,9 @@ pub(super) fn versions(compared: Compared<'_>, updates: &Updates) -> Vec<Version
 }
 
 fn is_setting(difference: &Difference<'_>) -> bool {
-    let is_descriptive =
-        |key: &str| key == "annotations" || key.to_ascii_lowercase().ends_with("labels");
+    let is_descriptive = |key: &str| {
+        matches!(key, "annotations" | "stringData") || key.to_ascii_lowercase().ends_with("labels")
+    };
 
     match difference.path.as_slice() {
         // The effect of Helm values and of variables shows in the rendered objects.

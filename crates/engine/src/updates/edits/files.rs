@@ -1,6 +1,7 @@
 //! Reads the edits to one file.
 
 use ecow::{EcoString, eco_format};
+use model::{Identity, Object};
 use transition::internal::{OtherEdit, Sides};
 use vfs::Tree;
 use yaml::{FileId, Node, Span};
@@ -8,7 +9,7 @@ use yaml::{FileId, Node, Span};
 use super::values::{Difference, differences, pair_nodes};
 use super::versions::{self, Replacement, scalar_text};
 use crate::Comparison;
-use crate::review::generators::{Generated, generated_from};
+use crate::review::generators::{Generated, generated_from, is_secret_input};
 use crate::review::is_kustomization;
 
 /// The comment with which `flux install --export` starts its output.
@@ -21,74 +22,93 @@ pub(super) struct Edit {
     /// Whether the value may be secret, so that none of its parts may be shown.
     pub is_secret: bool,
     /// The old and the new value, if both are scalars.
-    pub texts: Option<Sides<EcoString>>,
+    pub texts: Option<[EcoString; 2]>,
+    /// The object that its document describes, as written.
+    pub manifest: Option<Identity>,
     /// Its description, in case no update explains it.
     pub described: OtherEdit,
 }
 
 impl Edit {
-    fn other(action: EcoString, span: Span, removes_manifest: bool) -> Self {
+    fn other(action: EcoString, span: Span) -> Self {
         Edit {
             versions: Vec::new(),
             has_other_edits: true,
             is_secret: false,
             texts: None,
+            manifest: None,
             described: OtherEdit {
                 action,
                 span,
-                removes_manifest,
+                removes_manifest: false,
             },
         }
+    }
+
+    /// Describes a file or a document that is added, removed, or not comparable.
+    fn of_whole<T>(noun: &str, sides: &Sides<Option<T>>, span: Span) -> Self {
+        let mut edit = Edit::other(eco_format!("{} {noun}", verb(sides)), span);
+        edit.described.removes_manifest = sides.head.is_none();
+        edit
     }
 }
 
 /// Returns the edits to a file that differs.
 pub(super) fn edits(comparison: &Comparison, trees: Sides<&Tree>, path: &str) -> Vec<Edit> {
     let contents = trees.map(|tree| text_of(tree, path));
-    let file = file_id(comparison, path, contents.head.as_deref());
+
+    // A finding quotes its line, and nothing in such a file tells which part of it is secret.
+    let is_secret_file = is_secret_input(comparison, path);
+    let file = if is_secret_file {
+        FileId::NONE
+    } else {
+        file_id(comparison, path, contents.head.as_deref())
+    };
     let start = Span::new(file, 0, 0);
 
     let Some(texts) = contents.as_ref().map(Option::as_deref).both() else {
         let exists = trees.map(|tree| tree.probe(path));
-        let action = eco_format!("{} the file", verb(&exists));
-        return vec![Edit::other(action, start, exists.head.is_none())];
+        return vec![Edit::of_whole("the file", &exists, start)];
     };
 
     let mut found = Vec::new();
     let mut documents = parse(path, texts, file);
     found.extend(take_flux_upgrade(texts, &mut documents, start));
 
-    let generated = trees.map(|tree| generated_from(tree, path));
-    let is_secret_file = generated.into_array().contains(&Generated::Secret);
-
     let paired = pair_nodes(documents.as_ref().map(Vec::as_slice));
     if paired.is_reordered {
-        found.push(Edit::other("reorders documents".into(), start, false));
+        found.push(Edit::other("reorders documents".into(), start));
     }
 
     for pair in paired.pairs {
         let Some(both) = pair.both() else {
             let span = pair.head.map_or(start, |document| document.span);
-            let action = eco_format!("{} a document", verb(&pair));
-            found.push(Edit::other(action, span, pair.head.is_none()));
+            found.push(Edit::of_whole("a document", &pair, span));
             continue;
         };
 
         let is_secret = is_secret_file || both.head.str_at(&["kind"]) == Some("Secret");
+        let manifest = Object::new(both.head.clone()).map(|object| object.identity);
         for difference in differences(both) {
             let mut edit = of_value(comparison, &difference);
             edit.is_secret |= is_secret;
+            edit.manifest.clone_from(&manifest);
             if is_secret_file {
                 edit.described.action = "edits the file".into();
             }
             found.push(edit);
         }
     }
+
+    // A generator copies comments too.
+    if found.is_empty() && generated_from(trees.head, path) != Generated::Nothing {
+        found.push(Edit::other("edits the file".into(), start));
+    }
     found
 }
 
 /// Returns the text of a file, unless it is missing or binary.
-pub(super) fn text_of(tree: &Tree, path: &str) -> Option<String> {
+fn text_of(tree: &Tree, path: &str) -> Option<String> {
     let bytes = tree.read(path).ok()?;
     Some(config::decode_text(&bytes).ok()?.into_owned())
 }
@@ -110,7 +130,9 @@ fn file_id(comparison: &Comparison, path: &str, text: Option<&str>) -> FileId {
 
 /// Returns the documents of both versions. A file that is not YAML is one string.
 fn parse(path: &str, texts: Sides<&str>, file: FileId) -> Sides<Vec<Node>> {
-    let is_yaml = [".yaml", ".yml"].iter().any(|it| path.ends_with(it)) || is_kustomization(path);
+    let is_yaml = [".yaml", ".yml"].iter().any(|it| path.ends_with(it))
+        || is_kustomization(path)
+        || path.ends_with(".json") && texts.head.contains("\"apiVersion\"");
 
     // In a chart's template, even a comment can have an effect.
     let is_template = path.contains("templates/") && texts.head.contains("{{");
@@ -149,6 +171,15 @@ fn take_flux_upgrade(
     let Sides { base, head } = versions.both()?;
     let versions = versions::replaced_versions(base, head)?.pop()?;
 
+    // Without a new controller, nothing but the labels has a reason to differ.
+    let images = texts.map(|text| {
+        let lines = text.lines().map(str::trim_start);
+        lines.filter(|line| line.contains("image: ") && line.contains("-controller:"))
+    });
+    if images.base.eq(images.head) {
+        return None;
+    }
+
     let is_generated = |document: &Node| {
         document.str_at(&["metadata", "labels", "app.kubernetes.io/part-of"]) == Some("flux")
     };
@@ -159,7 +190,7 @@ fn take_flux_upgrade(
     Some(Edit {
         versions: vec![Replacement { name, versions }],
         has_other_edits: false,
-        ..Edit::other("upgrades Flux".into(), start, false)
+        ..Edit::other("upgrades Flux".into(), start)
     })
 }
 
@@ -170,7 +201,9 @@ fn of_value(comparison: &Comparison, difference: &Difference<'_>) -> Edit {
 
     let texts = values.map(scalar_text).both();
     let mut shown = texts.into_iter().flat_map(Sides::into_array);
-    let is_secret = difference.keys().any(|key| key == "secretGenerator")
+    let is_secret = difference
+        .keys()
+        .any(|key| matches!(key, "secretGenerator" | "stringData"))
         || !reading.versions.is_empty() && shown.any(|text| comparison.redact(text) != text);
 
     let path = yaml::display_path(path).to_string().replace('`', "'");
@@ -187,7 +220,8 @@ fn of_value(comparison: &Comparison, difference: &Difference<'_>) -> Edit {
         versions: reading.versions,
         has_other_edits: reading.has_other_edits,
         is_secret,
-        texts: texts.map(|texts| texts.map(EcoString::from)),
+        texts: texts.map(|texts| texts.into_array().map(EcoString::from)),
+        manifest: None,
         described: OtherEdit {
             action,
             span: values.head.unwrap_or(difference.parents.head).span,

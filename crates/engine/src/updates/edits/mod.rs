@@ -4,23 +4,27 @@
 //! the version in a URL, or unexplained.
 
 mod files;
+pub(super) mod known;
 pub(super) mod values;
 pub(super) mod versions;
 
 use std::cell::OnceCell;
 use std::collections::HashSet;
 
-use catalog::internal::{Unsized, VersionStep};
+use catalog::internal::version_numbers;
 use ecow::EcoString;
-use kubeapi::internal::image::ImageParts;
-use model::ComponentId;
+use model::{ComponentId, Identity};
 use transition::Compared;
-use transition::internal::{EditedFile, ImageUpdate, Sides, Updates, VersionUpdate};
-use vfs::Tree;
+use transition::internal::{EditedFile, Sides, Updates, VersionUpdate};
 
-use self::files::{Edit, text_of};
+use self::files::Edit;
+use self::known::KnownSteps;
+use self::versions::Replacement;
 use crate::account::{BuildInputs, changed_files};
 use crate::{Comparison, Error, Project};
+
+/// The endings of a chart's files that only mention versions.
+const DESCRIPTIVE_FILES: &[&str] = &[".md", ".lock", "NOTES.txt"];
 
 /// The files that differ. Clusters share them, so each is read once.
 pub(super) struct ChangedFiles<'a> {
@@ -46,7 +50,7 @@ impl<'a> ChangedFiles<'a> {
             base: BuildInputs::new(self.projects.base, self.comparison.base(), compared.base),
             head: BuildInputs::new(self.projects.head, self.comparison.head(), compared.head),
         };
-        let known = KnownSteps::new(updates);
+        let known = KnownSteps::new(compared, updates);
 
         for (path, edits) in &self.files {
             let Some(component) = reader(&inputs, compared, path) else {
@@ -55,17 +59,39 @@ impl<'a> ChangedFiles<'a> {
 
             // A new version of a chart in Git brings its files, as an archive would. The versions
             // in them still count, because Renovate raises a chart's patch number for any update.
-            let is_published = chart_versions(trees, path).is_some_and(|it| known.contains(&it));
-            if is_published && (path.ends_with(".md") || path.ends_with(".lock")) {
+            let is_in_new_chart = updates.charts.iter().any(|it| it.release == component);
+            if is_in_new_chart && DESCRIPTIVE_FILES.iter().any(|end| path.ends_with(end)) {
                 continue;
             }
 
             let mut unexplained = Vec::new();
             for edit in edits.get_or_init(|| files::edits(self.comparison, trees, path)) {
-                if !explain_edit(edit, path, component, &known, updates) && !is_published {
+                let manifest = edit.manifest.as_ref().filter(|it| !is_input(compared, it));
+                if selects_image(edit, manifest, &known) {
+                    continue;
+                }
+
+                let mut versions = further_versions(edit, manifest, &known);
+                let hides_version = edit.is_secret && !versions.is_empty();
+                if hides_version || edit.has_other_edits && !is_in_new_chart {
                     unexplained.push(edit.described.clone());
                 }
+                if hides_version {
+                    versions.clear();
+                }
+
+                for Replacement { name, versions } in versions {
+                    let name = if name.is_empty() { path } else { name };
+                    updates.versions.push(VersionUpdate {
+                        component,
+                        name: name.clone(),
+                        versions: versions.clone(),
+                        span: edit.described.span,
+                        object: None,
+                    });
+                }
             }
+
             if !unexplained.is_empty() {
                 updates.unexplained.push(EditedFile {
                     component,
@@ -96,126 +122,53 @@ fn reader(
     successor.or(root)
 }
 
-/// Adds the versions of an edit that no rendered update shows, and returns whether it consists of
-/// nothing but updates.
-fn explain_edit(
-    edit: &Edit,
-    path: &EcoString,
-    component: ComponentId,
-    known: &KnownSteps,
-    updates: &mut Updates,
-) -> bool {
-    if let Some(texts) = &edit.texts
-        && updates.images.iter().any(|image| selects(texts, image))
-    {
-        return true;
+/// Whether the values of an object can reach other objects.
+fn is_input(compared: Compared<'_>, object: &Identity) -> bool {
+    if !matches!(object.kind.as_str(), "ConfigMap" | "Secret") {
+        let groups = ["fluxcd", "config.k8s.io", "kix.run"];
+        return groups.iter().any(|part| object.group.contains(part));
     }
 
-    let mut is_explained = !edit.has_other_edits;
-    let mut seen = HashSet::new();
-    for found in &edit.versions {
-        // The address of a download often has the version in its directory and in its file name.
-        let numbers = found
-            .versions
-            .each_ref()
-            .map(|it| catalog::internal::version_numbers(it));
-        let size = VersionStep::of_tags(&found.versions[0], &found.versions[1]).size;
-        let is_repeated =
-            found.name.contains('/') && !seen.insert((numbers, size.name(), host(&found.name)));
-        if is_repeated || known.contains(&found.versions) {
-            continue;
-        }
-
-        if edit.is_secret {
-            is_explained = false;
-            continue;
-        }
-        updates.versions.push(VersionUpdate {
-            component,
-            name: if found.name.is_empty() {
-                path
-            } else {
-                &found.name
-            }
-            .clone(),
-            versions: found.versions.clone(),
-            span: edit.described.span,
-            object: None,
-        });
-    }
-    is_explained
+    compared.head.components.iter().any(|component| {
+        let sources = component.variable_sources().iter();
+        let mut sources = sources.chain(component.value_sources());
+        sources.any(|it| it.reference.kind == object.kind && it.reference.name == object.name)
+    })
 }
 
-fn host(address: &str) -> &str {
-    address.split('/').next().unwrap_or_default()
-}
-
-/// Whether two values are the old and the new image of an update, or their repositories.
-fn selects(texts: &Sides<EcoString>, image: &ImageUpdate) -> bool {
-    let Some(old) = &image.old else {
+/// Whether the whole value is an updated image, or its tag, digest or repository.
+fn selects_image(edit: &Edit, manifest: Option<&Identity>, known: &KnownSteps<'_>) -> bool {
+    let Some(texts @ [old, new]) = &edit.texts else {
         return false;
     };
-    let (from, to) = (ImageParts::new(old), ImageParts::new(&image.new));
-    let is_whole = texts.base == *old && texts.head == image.new;
-    if from.repository == to.repository {
-        return is_whole;
-    }
 
-    // A chart may move its images to another registry, but that is nothing for a bot to decide.
-    let is_repository = texts.base == from.repository && texts.head == to.repository;
-    (is_whole || is_repository)
-        && VersionStep::of_images(old, &image.new).kind == Some(Unsized::OtherImage)
+    // A number of replicas can equal a tag by chance. A whole image cannot, wherever it is.
+    let is_number = old.parse::<f64>().is_ok();
+    let scope = if new.contains('/') { None } else { manifest };
+    !is_number && known.explains(texts, scope)
 }
 
-/// Returns both versions of the nearest chart above a file whose version differs.
-fn chart_versions(trees: Sides<&Tree>, path: &str) -> Option<[EcoString; 2]> {
-    let directories = path.rmatch_indices('/').map(|(at, _)| &path[..=at]);
+/// Returns the versions of an edit that no rendered update shows.
+fn further_versions<'a>(
+    edit: &'a Edit,
+    manifest: Option<&Identity>,
+    known: &KnownSteps<'_>,
+) -> Vec<&'a Replacement> {
+    let mut addresses = HashSet::new();
 
-    directories.chain([""]).find_map(|directory| {
-        let versions = trees.map(|tree| {
-            let text = text_of(tree, &format!("{directory}Chart.yaml"))?;
-            let chart = yaml::parse(&text, yaml::FileId::NONE, &yaml::Limits::MANIFEST).ok()?;
-            chart.first()?.get("version")?.text().cloned()
-        });
-        let versions = versions.both().filter(|it| it.base != it.head)?;
-        Some(versions.into_array())
-    })
-}
+    let mut found = Vec::new();
+    for replacement in &edit.versions {
+        let Replacement { name, versions } = replacement;
 
-/// The old and new versions of the updates that the rendered objects show.
-pub(super) struct KnownSteps(HashSet<[EcoString; 2]>);
+        // The address of a download often has the version in its directory and in its file name.
+        let directory = name.rsplit_once('/').map(|(parent, _)| parent);
+        let numbers = versions.each_ref().map(|it| version_numbers(it));
+        let is_repeated = addresses.contains(&(directory, numbers.clone()));
+        addresses.insert((Some(name.as_str()), numbers));
 
-impl KnownSteps {
-    pub fn new(updates: &Updates) -> Self {
-        let mut known = KnownSteps(HashSet::new());
-        let charts = updates.charts.iter().map(|chart| &chart.versions);
-        for [from, to] in charts.chain(updates.versions.iter().map(|it| &it.versions)) {
-            known.0.insert(normalised(from, to));
+        if !is_repeated && !known.explains(versions, manifest) {
+            found.push(replacement);
         }
-
-        for image in &updates.images {
-            let Some(old) = &image.old else {
-                continue;
-            };
-            let (from, to) = (ImageParts::new(old), ImageParts::new(&image.new));
-            for (from, to) in [(from.tag, to.tag), (from.digest, to.digest)] {
-                known
-                    .0
-                    .insert(normalised(from.unwrap_or_default(), to.unwrap_or_default()));
-            }
-        }
-        known
     }
-
-    pub fn contains(&self, [from, to]: &[EcoString; 2]) -> bool {
-        self.0.contains(&normalised(from, to))
-    }
-}
-
-/// Removes what charts often add to a tag: a leading `v`, and a digest.
-fn normalised(from: &str, to: &str) -> [EcoString; 2] {
-    [from, to].map(|version| {
-        let tag = version.split('@').next().unwrap_or_default();
-        tag.trim_start_matches('v').into()
-    })
+    found
 }

@@ -10,7 +10,7 @@ use super::versions::without_versions;
 /// A value that differs, or that only one side has.
 pub(crate) struct Difference<'a> {
     pub path: Vec<Step<'a>>,
-    /// Two lists differ in their order.
+    /// If both are lists, they differ in their order.
     pub values: Sides<Option<&'a Node>>,
     /// The mappings or lists that contain the value.
     pub parents: Sides<&'a Node>,

@@ -93,7 +93,7 @@ fn pinned_tags(difference: &Difference<'_>) -> Option<[EcoString; 2]> {
     }
 
     let pinned = |parent: &Node, pin: Option<&str>| {
-        let mut keys = ["tag", "newTag", "version", "branch"].into_iter();
+        let mut keys = ["tag", "newTag", "version"].into_iter();
         let tag = keys.find_map(|key| scalar_text(parent.get(key)));
         match (tag, pin) {
             (Some(tag), Some(pin)) => eco_format!("{tag}@{pin}"),
@@ -112,17 +112,23 @@ fn whole_versions(difference: &Difference<'_>, label: &str) -> Option<[EcoString
         return None;
     }
 
-    // Logs and cloud resources have tags too.
-    let is_tag = label.to_ascii_lowercase().ends_with("tag") && label != "newTag";
-    let is_of_artifact = matches!(difference.keys().nth(1), Some("ref" | "image"));
-    let is_version = !is_tag || is_of_artifact || texts.into_iter().any(has_digit);
+    // Logs have tags that are words, and VLANs have tags that are numbers.
+    let is_of_artifact = matches!(label, "version" | "newTag" | "imageTag")
+        || matches!(difference.keys().nth(1), Some("ref" | "image"));
+    let is_numbered_tag = label.ends_with("Tag") && texts.into_iter().all(is_integer);
+    let is_version = is_of_artifact || texts.into_iter().any(has_digit) && !is_numbered_tag;
     is_version.then(|| texts.map(EcoString::from))
 }
 
 fn is_version_key(key: &str) -> bool {
     let key = key.to_ascii_lowercase();
-    let mut endings = ["version", "tag", "semver", "major"].into_iter();
-    endings.any(|ending| key.ends_with(ending)) && key != "apiversion"
+    let ends_with = |endings: &[&str]| endings.iter().any(|ending| key.ends_with(ending));
+    ends_with(&["version", "tag", "semver", "major"])
+        && !ends_with(&["apiversion", "conversion", "schemaversion"])
+}
+
+fn is_integer(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 impl Reading {
@@ -130,9 +136,14 @@ impl Reading {
     fn add_text(&mut self, texts: Sides<&str>, label: &str) {
         let lines = texts.map(|text| Vec::from_iter(text.split_inclusive('\n')));
         let lines = lines.as_ref().map(Vec::as_slice);
-        let paired = pair_up(lines, &[&|line| without_versions(line)]);
+        let paired = pair_up(
+            lines,
+            &[&|line| without_versions(line), &|line| {
+                before_versions(line).into()
+            }],
+        );
 
-        // Equal texts differ in their type.
+        // If the texts are equal, the values differ in their type.
         self.has_other_edits |= paired.is_reordered || texts.base == texts.head;
         for pair in paired.pairs {
             match pair.both() {
@@ -143,12 +154,18 @@ impl Reading {
         }
     }
 
-    /// Adds the edits to a line in which only words with digits differ.
+    /// Adds the edits to a line, up to the first word without a digit that differs.
     fn add_line(&mut self, Sides { base, head }: Sides<&str>, label: &str) {
+        self.has_other_edits |= without_versions(base) != without_versions(head);
+
         for (from, to) in words(base).zip(words(head)) {
             let versions = [&base[from], &head[to.clone()]];
-            if versions[0] == versions[1] {
+            let [old, new] = versions;
+            if old == new {
                 continue;
+            }
+            if !has_digit(old) || !has_digit(new) {
+                return;
             }
 
             // The limit keeps the time linear for a file that is one long line.
@@ -159,7 +176,10 @@ impl Reading {
                 label,
             };
 
-            let is_version = context.expects_version() || versions.into_iter().all(is_evident);
+            // Grafana counts each save of a dashboard as `"version": 4`.
+            let is_json_number = is_integer(new) && context.before.trim_end().ends_with("\":");
+            let is_version =
+                context.expects_version() && !is_json_number || is_evident(old) && is_evident(new);
             if is_version && versions.iter().all(|word| word.len() <= MAX_LENGTH) {
                 self.versions.push(Replacement {
                     name: context.name().into(),
@@ -204,7 +224,9 @@ impl Context<'_> {
             .next()
             .is_some_and(|it| it.contains('/'));
         let mentions_image = |text: &str| text.to_ascii_lowercase().contains("image");
-        let is_image = has_path || mentions_image(self.label) || mentions_image(self.before);
+        let is_image = has_path
+            || !prefix.contains("://")
+                && (mentions_image(self.label) || mentions_image(self.before));
 
         is_image && prefix.ends_with(':') || is_version_key(self.key()) || self.key() == "ref"
     }
@@ -232,10 +254,12 @@ fn without_login(address: &str) -> &str {
 fn is_evident(word: &str) -> bool {
     let runs = word.split(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | 'v'));
     let is_version = |run: &str| {
-        let run = run.trim_matches('.');
+        // That `v` ends a word, as in `dev.192.0.2.1`.
+        let run = run.trim_start_matches("v.").trim_matches('.');
         let numbers = run.split('.').filter(|part| has_digit(part)).count();
         let required = if run.starts_with('v') { 2 } else { 3 };
-        numbers >= required && run.parse::<Ipv4Addr>().is_err()
+        let is_address = run.parse::<Ipv4Addr>().is_ok() || run.starts_with("192.168.");
+        (required..=4).contains(&numbers) && !is_address
     };
     word.contains(DIGEST) || runs.into_iter().any(is_version)
 }
@@ -263,6 +287,11 @@ fn words(text: &str) -> impl Iterator<Item = Range<usize>> {
 
 fn has_digit(text: &str) -> bool {
     text.contains(|c: char| c.is_ascii_digit())
+}
+
+fn before_versions(text: &str) -> &str {
+    let first = words(text).find(|word| has_digit(&text[word.clone()]));
+    first.map_or(text, |word| &text[..word.start])
 }
 
 /// Returns a text with `0` in the place of each word that has a digit.

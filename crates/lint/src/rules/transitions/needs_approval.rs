@@ -1,6 +1,6 @@
 //! FL-D041: an update should not merge by itself.
 
-use catalog::internal::{Size, Unsized, VersionStep};
+use catalog::internal::{Size, StepKind, VersionStep};
 use config::internal::{Gated, UpdateSize};
 use model::internal::matches_image;
 use rustc_hash::FxHashSet;
@@ -32,7 +32,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     let mut seen = FxHashSet::default();
     for update in &updates {
         let reasons = reasons(change, update);
-        if !reasons.is_empty() && seen.insert((update.component, &update.name)) {
+        if !reasons.is_empty() && seen.insert((update.component, &update.name, &update.to)) {
             report_update(change, update, &reasons, sink);
         }
     }
@@ -61,7 +61,7 @@ fn reasons(change: &ChangeSet<'_>, update: &Update) -> Vec<&'static str> {
 
     let mut reasons = Vec::new();
     if let Some(step) = update.step {
-        let is_other_image = step.kind == Some(Unsized::OtherImage);
+        let is_other_image = step.kind == Some(StepKind::OtherImage);
         let held = sizes(step).find(|size| !settings.allows(*size, is_named));
 
         // No setting allows this: few programs open the data of a later version, or of another.
@@ -93,10 +93,10 @@ fn sizes(step: VersionStep) -> impl Iterator<Item = UpdateSize> {
         (Size::Minor, _) => UpdateSize::Minor,
         (Size::Major, _) => UpdateSize::Major,
         (Size::Downgrade, _) => UpdateSize::Downgrade,
-        (Size::Unknown, Some(Unsized::Build)) => UpdateSize::Build,
-        (Size::Unknown, Some(Unsized::Moving)) => UpdateSize::Moving,
-        (Size::Unknown, Some(Unsized::Prerelease)) => UpdateSize::Prerelease,
-        (Size::Unknown, Some(Unsized::OtherImage) | None) => UpdateSize::Unknown,
+        (Size::Unknown, Some(StepKind::Build)) => UpdateSize::Build,
+        (Size::Unknown, Some(StepKind::Moving)) => UpdateSize::Moving,
+        (Size::Unknown, Some(StepKind::Prerelease)) => UpdateSize::Prerelease,
+        (Size::Unknown, Some(StepKind::OtherImage) | None) => UpdateSize::Unknown,
     };
 
     let below_one = step.is_below_one.then_some(UpdateSize::MinorZero);

@@ -88,3 +88,10 @@ fn an_update_that_closes_a_connection_is_held() {
     );
     assert_passes(&service("LoadBalancer", "«8080|9090»"));
 }
+
+#[test]
+fn a_new_version_explains_only_the_files_that_its_release_reads() {
+    let unused = "=== Chart.yaml\nname: other\nversion: «1.0.0|1.0.1»\n";
+    let files = config_map("a", "mode: «a|b»") + &local_release("«1.0.0|1.0.1»") + unused;
+    assert_held(&files, "is not a version update");
+}

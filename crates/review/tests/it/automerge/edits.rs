@@ -110,6 +110,8 @@ fn the_setting_holds_only_edits_that_look_like_versions() {
         plain_review(&(repository(&config_map("a", data)) + &config("updates: {automerge: true}")))
     };
     outcome("replicas: '«1|2»'").assert(Verdict::Safe, false);
+    outcome(r#"board.json: '{"version": «3|4»}'"#).assert(Verdict::Safe, false);
+    outcome("url: example.org/«v1.4.0/a.tgz|v2.0.0/a.zip»").assert(Verdict::Check, true);
     outcome("mode: «a|b», tool: «1.4.0|1.4.1»").assert(Verdict::Safe, false);
     outcome("«|mode: b, »tool: «1.4.0|2.0.0»").assert(Verdict::Check, true);
 }
@@ -122,7 +124,11 @@ fn no_part_of_a_secret_is_shown_as_a_version() {
          stringData:\n  password: {value}\n"
     );
 
-    for files in [secret, generated("secretGenerator", value)] {
+    let elsewhere = generated("secretGenerator", "password: «a1.4.0b|a73.19.5b»")
+        .replace("[setup.sh]", "[../keys/login.yaml]")
+        .replace("apps/setup.sh", "keys/login.yaml");
+
+    for files in [secret, generated("secretGenerator", value), elsewhere] {
         let held = assert_held(&files, NO_UPDATE);
         assert!(!held.json.to_string().contains("73.19"), "{:#}", held.json);
     }
@@ -134,6 +140,8 @@ fn an_image_outside_a_container_is_looked_up() {
     for files in [
         widget(&format!("package: '{image}'")),
         variable("WORKER", image),
+        config_map("a", &format!("pod.yaml: 'image: {image}'")),
+        widget("image: {repository: registry.example.org/tool, tag: «1.4.0|1.4.1»}"),
         deployment(
             "web",
             &["image: web:1", &format!("args: ['--worker={image}']")],
@@ -150,11 +158,12 @@ fn a_new_version_of_flux_brings_its_manifests() {
         format!(
             "# Flux Version: «v2.8.0|{version}»\napiVersion: v1\nkind: ConfigMap\n\
              metadata: {{name: a, namespace: default, labels: {{app.kubernetes.io/part-of: flux}}}}\n\
-             data: {{mode: «a|b»}}\n"
+             data: {{mode: «a|b», image: 'source-controller:«v1.8.0|v1.8.1»'}}\n"
         )
     };
 
     assert_passes(&manifests("v2.8.1"));
+    assert_held(&manifests("v2.8.1").replace("v1.8.1", "v1.8.0"), NO_UPDATE);
     assert_held(&manifests("v2.8.0"), NO_UPDATE);
     assert_held(
         &(manifests("v2.8.1") + &config_map("b", "mode: «a|b»")),

@@ -74,3 +74,16 @@ fn no_rule_allows_an_older_or_another_image_on_stored_data() {
         assert_held(&update(images, true, rule), "on stored data");
     }
 }
+
+#[test]
+fn an_allowed_update_does_not_release_the_same_step_of_something_else() {
+    let allowed = update(
+        ["shop:17", "shop:18"],
+        false,
+        "{names: ['*/shop'], allow: [major]}",
+    );
+    assert_held(
+        &(config_map("a", "PG_MAJOR: '«17|18»'") + &allowed),
+        "`PG_MAJOR`",
+    );
+}
