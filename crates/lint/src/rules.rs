@@ -106,6 +106,7 @@ rules! {
         "FL-D041" needs_approval { is_opt_in: true },
         "FL-D042" broken_template,
         "FL-D043" idle_placement,
+        "FL-D044" sync_path { blocking: Blocking::Never, needs_fresh_approval: true },
     }
     graph: ORDINARY {
         "FL-G001" dangling_reference,
@@ -317,6 +318,8 @@ pub mod ids {
     pub const BUILD_FAILED: &str = graph::build_failed::RULE.id;
     /// The rule for lost data, which `review` enables.
     pub const DATA_LOSS: &str = transitions::data_loss::RULE.id;
+    /// The rule for a connection that a change denies.
+    pub const DENIED_CONNECTION: &str = transitions::denied_connection::RULE.id;
     /// The rule for a new Helm value on which no object depends.
     pub const IDLE_VALUE: &str = transitions::idle_value::RULE.id;
     /// The rule for image policy markers on which no automation acts.
@@ -333,6 +336,8 @@ pub mod ids {
     pub const POLICY_GAP: &str = network::policy_gap::RULE.id;
     /// The rule for a source that cannot be fetched.
     pub const SOURCE_UNAVAILABLE: &str = sources::source_unavailable::RULE.id;
+    /// The rule for edits to the path from Git to the cluster.
+    pub const SYNC_PATH: &str = transitions::sync_path::RULE.id;
     /// The rule for manifests that no entrypoint reaches.
     pub const UNREACHED_MANIFEST: &str = graph::unreached_manifest::RULE.id;
     /// The rule for Helm values without effect.

@@ -89,7 +89,8 @@ impl Comparison {
         bases.collect()
     }
 
-    /// Marks each finding of the head as new or existing.
+    /// Marks each finding of the head as new or existing, and says which of the new ones a revert
+    /// would not repair.
     fn classify(&self, base: &Analysis, head: &mut Analysis) {
         for (index, pairing) in self.pairings.iter().enumerate() {
             let earlier = pairing.base_index.map(|old| Earlier {
@@ -98,7 +99,12 @@ impl Comparison {
             });
 
             let graph = head.graphs()[index].clone();
-            status::classify(&mut head.results[index].findings, &graph, earlier);
+            let findings = &mut head.results[index].findings;
+            status::classify(findings, &graph, earlier);
+
+            if let Some(earlier) = earlier {
+                lint::internal::explain_reverts(findings, earlier.graph.linked(), graph.linked());
+            }
         }
     }
 

@@ -8,6 +8,7 @@ pub(crate) mod images;
 pub(crate) mod missing_input;
 pub(crate) mod refusals;
 pub(crate) mod removal;
+pub(crate) mod sync_path;
 pub(crate) mod template;
 pub(crate) mod updates;
 pub(crate) mod validation_pass;

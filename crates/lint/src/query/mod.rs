@@ -17,6 +17,7 @@ pub(crate) mod kustomizations;
 pub(crate) mod mentions;
 pub(crate) mod near_misses;
 pub(crate) mod platforms;
+pub(crate) mod rbac;
 pub(crate) mod rejected;
 pub(crate) mod setting;
 pub(crate) mod storage;

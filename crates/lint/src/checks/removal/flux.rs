@@ -57,7 +57,11 @@ pub(crate) fn consequence(
 }
 
 /// Whether a HelmRelease has one of Flux's charts. Unless it is rendered, names are the only evidence.
-fn installs_flux(entrypoint: &RenderedEntrypoint, owner: &Component, release: &Object) -> bool {
+pub(crate) fn installs_flux(
+    entrypoint: &RenderedEntrypoint,
+    owner: &Component,
+    release: &Object,
+) -> bool {
     let chart = release.node.str_at(&["spec", "chart", "spec", "chart"]);
     let reference = release.node.str_at(&["spec", "chartRef", "name"]);
     let url = reference.and_then(|name| {

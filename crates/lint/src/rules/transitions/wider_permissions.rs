@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::{EcoString, eco_format};
-use link::{Deployed, items_at};
-use yaml::Node;
+use link::Deployed;
 
 use crate::message::message;
+use crate::query::rbac::{MAX_COMPARED, permissions, strings};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -20,39 +20,6 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 const GROUP: &str = "rbac.authorization.k8s.io";
-
-/// The number of a role's permissions that are compared.
-const MAX_COMPARED: usize = 10_000;
-
-/// One verb on one resource, which a rule of a role grants.
-struct Permission<'a> {
-    group: &'a str,
-    resource: &'a str,
-    verb: &'a str,
-    /// The objects to which it is limited, or none if it applies to all.
-    names: &'a [Node],
-}
-
-impl Permission<'_> {
-    fn is_granted_by(&self, rule: &Node) -> bool {
-        let lists =
-            |key: &str, wanted: &str| strings(rule, key).any(|it| it == "*" || it == wanted);
-        let names = items_at(rule, &["resourceNames"]);
-        let has_names = names.is_empty()
-            || !self.names.is_empty() && self.names.iter().all(|name| names.contains(name));
-
-        lists("apiGroups", self.group)
-            && lists("resources", self.resource)
-            && lists("verbs", self.verb)
-            && has_names
-    }
-
-    /// Whether it can be used to obtain further permissions.
-    fn is_sensitive(&self) -> bool {
-        matches!(self.resource, "*" | "secrets" | "pods/exec" | "nodes/proxy")
-            || self.resource.contains("role")
-    }
-}
 
 fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     for new in change.edited().filter(|it| it.identity().group == GROUP) {
@@ -70,25 +37,6 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
                 .done();
         }
     }
-}
-
-fn strings<'a>(rule: &'a Node, key: &str) -> impl Iterator<Item = &'a str> + use<'a> {
-    items_at(rule, &[key]).iter().filter_map(Node::as_str)
-}
-
-/// Iterates lazily over the permissions of a rule, because their number is a product of three.
-fn permissions(rule: &Node) -> impl Iterator<Item = Permission<'_>> {
-    let names = items_at(rule, &["resourceNames"]);
-    strings(rule, "apiGroups").flat_map(move |group| {
-        strings(rule, "resources").flat_map(move |resource| {
-            strings(rule, "verbs").map(move |verb| Permission {
-                group,
-                resource,
-                verb,
-                names,
-            })
-        })
-    })
 }
 
 /// Describes the permissions that only the new version of a role has.

@@ -1,0 +1,148 @@
+//! The sync path: the objects through which the next commit reaches a cluster.
+//!
+//! `members` finds them. The modules for each kind list the edits that are harmless, and return all
+//! others as hazards. `notes` tells the findings of other rules about the revert.
+
+mod controller;
+mod credentials;
+mod edits;
+mod flags;
+mod installation;
+mod instance;
+mod members;
+mod network;
+pub(crate) mod notes;
+mod objects;
+mod permissions;
+mod recovery;
+
+use ecow::EcoString;
+use model::Object;
+use transition::internal::Sides;
+use yaml::Span;
+
+use crate::ChangeSet;
+use crate::message::{Message, message};
+use members::{Member, Role, SyncPath};
+
+/// An edit that is not known to be harmless.
+pub(crate) struct Hazard {
+    /// What the object does, such as "loses `spec.secretRef`".
+    pub action: Message,
+    /// The location in the head.
+    pub span: Span,
+    /// The consequence, if it is certain.
+    pub failure: Option<&'static str>,
+}
+
+impl Hazard {
+    fn new(action: Message, span: Span) -> Self {
+        Hazard {
+            action,
+            span,
+            failure: None,
+        }
+    }
+
+    fn certain(self, failure: &'static str) -> Self {
+        Hazard {
+            failure: Some(failure),
+            ..self
+        }
+    }
+}
+
+/// An object of the path with its hazards.
+pub(crate) struct Endangered<'a> {
+    /// The object, from the base if the change deletes it.
+    pub object: &'a Object,
+    /// The component of the head to which it is attributed.
+    pub owner: usize,
+    pub hazards: Vec<Hazard>,
+    /// The notes on the revert and the recovery.
+    pub notes: Vec<EcoString>,
+}
+
+/// Returns the objects of the path whose edits may keep later commits from arriving.
+pub(crate) fn endangered<'a>(change: &ChangeSet<'a>) -> Vec<Endangered<'a>> {
+    let paths = Sides {
+        base: &SyncPath::new(change.base),
+        head: &SyncPath::new(change.head),
+    };
+
+    let mut found = Vec::new();
+    for &member in &paths.head.members {
+        let hazards = match paths.base.find(&member.object.identity) {
+            Some(base) => of_edit(Sides { base, head: member }, paths),
+            None => of_addition(member, change, paths.base),
+        };
+        found.push((member, hazards));
+    }
+    found.extend(permissions::losses(change, paths));
+    found.extend(network::denials(change, paths));
+
+    let mut endangered = Vec::new();
+    for (member, mut hazards) in found {
+        // Merging does not apply the manifest, so nothing is certain.
+        if member.is_applied_by_hand {
+            hazards.iter_mut().for_each(|hazard| hazard.failure = None);
+        }
+
+        let is_certain = hazards.iter().any(|hazard| hazard.failure.is_some());
+        hazards.retain(|hazard| hazard.failure.is_some() == is_certain);
+        if hazards.is_empty() || paths.head.is_rejected(member.object) {
+            continue;
+        }
+
+        let owner = change.head.find(&member.owner.home, &member.owner.key);
+        endangered.push(Endangered {
+            object: member.object,
+            owner: owner.unwrap_or(0),
+            hazards,
+            notes: recovery::notes(member, paths, is_certain),
+        });
+    }
+    endangered
+}
+
+fn of_edit(member: Sides<Member<'_>>, paths: Sides<&SyncPath<'_>>) -> Vec<Hazard> {
+    let objects = Sides {
+        base: member.base.object,
+        head: member.head.object,
+    };
+
+    match member.head.role {
+        Role::Release => instance::release_hazards(objects, paths),
+        _ if objects.base.node.same_value(&objects.head.node) => Vec::new(),
+        // A suspended root is not built, so its manifest lacks the patches of its directory.
+        Role::Root if members::is_suspended(objects.base) => Vec::new(),
+        Role::Root | Role::Source | Role::Account | Role::Service => objects::hazards(objects),
+        Role::Controller => controller::hazards(objects, paths.head),
+        Role::Credentials | Role::Keys => credentials::hazards(objects, member.head.role),
+        Role::Instance => instance::hazards(objects, paths.head),
+        // These only have an effect together.
+        Role::Permissions | Role::Policy => Vec::new(),
+    }
+}
+
+/// Returns the hazards of a new manifest for something that the cluster already has.
+fn of_addition(member: Member<'_>, change: &ChangeSet<'_>, base: &SyncPath<'_>) -> Vec<Hazard> {
+    let object = member.object;
+    let action = match member.role {
+        Role::Credentials | Role::Keys if base.role_of_secret(object).is_some() => {
+            message!("overwrites credentials that Flux already uses")
+        }
+        Role::Instance => message!("takes over the installation of Flux"),
+        _ => return Vec::new(),
+    };
+
+    // The base may only have failed to render it.
+    if change
+        .added()
+        .any(|added| *added.identity() == object.identity)
+    {
+        vec![Hazard::new(action, object.node.span)]
+    } else {
+        Vec::new()
+    }
+}

@@ -1,0 +1,127 @@
+//! Adds the notes on the revert to each new finding about the sync path, whichever rule made it.
+//!
+//! This follows the comparison with the base: a problem that the base has too evidently stops
+//! nothing, and must not stand in for the finding about an edit.
+
+use link::Linked;
+use transition::internal::Sides;
+use yaml::Span;
+
+use super::members::{Member, Role, SyncPath};
+use super::recovery;
+use crate::rules::ids::{DENIED_CONNECTION, NEEDS_APPROVAL, SYNC_PATH};
+use crate::{Detail, Finding, Severity};
+
+/// Completes the classified findings of one entrypoint, before they are grouped. Where another rule
+/// names the fault in an object, the general finding about its edit becomes a note of that.
+pub fn explain_reverts(findings: &mut Vec<Finding>, base: &Linked<'_>, head: &Linked<'_>) {
+    if !findings.iter().any(is_new_fault) {
+        return;
+    }
+    let paths = Sides {
+        base: &SyncPath::new(base),
+        head: &SyncPath::new(head),
+    };
+
+    let mut general: Vec<Finding> = findings.extract_if(.., |it| it.rule == SYNC_PATH).collect();
+    for finding in findings.iter_mut().filter(|it| is_new_fault(it)) {
+        let Some(member) = subject(finding, paths) else {
+            continue;
+        };
+
+        let same_cause = general.iter().position(|edit| {
+            edit.severity <= finding.severity && has_same_cause(edit, finding, member, paths.head)
+        });
+        let notes = match same_cause.map(|index| general.remove(index)) {
+            Some(edit) => {
+                let details = edit.details.into_iter().map(|detail| detail.message);
+                std::iter::once(edit.message).chain(details).collect()
+            }
+            None => recovery::notes(member, paths, false),
+        };
+
+        for message in notes {
+            if finding.details.iter().all(|known| known.message != message) {
+                finding.details.push(Detail {
+                    message,
+                    span: None,
+                    component: None,
+                });
+            }
+        }
+    }
+
+    // The findings are in the order of their rules.
+    let position = findings.partition_point(|it| it.rule < SYNC_PATH);
+    findings.splice(position..position, general);
+}
+
+fn is_new_fault(finding: &Finding) -> bool {
+    finding.rule != SYNC_PATH
+        && finding.severity >= Severity::Warning
+        && !finding.is_existing()
+        && !finding.rebuild_only
+        && !finding.is_advisory()
+        && finding.rule != NEEDS_APPROVAL
+}
+
+/// Returns the member that a finding is about, or at whose `spec` it points.
+fn subject<'a>(finding: &Finding, paths: Sides<&SyncPath<'a>>) -> Option<Member<'a>> {
+    if let Some(identity) = &finding.object {
+        if let Some(member) = paths
+            .head
+            .find(identity)
+            .or_else(|| paths.base.find(identity))
+        {
+            return Some(member);
+        }
+        // A patch or a variable of the root can be the location of a fault in any object.
+        if paths.head.rendered(identity).is_some() {
+            return None;
+        }
+    }
+
+    let span = finding.span?;
+    paths
+        .head
+        .members
+        .iter()
+        .copied()
+        .find(|member| is_in_spec(span, *member))
+}
+
+fn is_in_spec(span: Span, member: Member<'_>) -> bool {
+    // All objects of a chart have the location of their release, which fails without stopping Flux.
+    if member.object.template.is_some() || member.role == Role::Release {
+        return false;
+    }
+    let Some(spec) = member.object.node.get("spec") else {
+        return false;
+    };
+
+    let contains =
+        |outer: Span| outer.file == span.file && outer.start <= span.start && span.end <= outer.end;
+    let mut is_inside = contains(spec.span);
+    spec.each_scalar(&mut |_, value| is_inside |= contains(value.span));
+    is_inside && span != member.object.node.span
+}
+
+/// Whether the general finding about an edit explains another finding about `member`.
+fn has_same_cause(
+    edit: &Finding,
+    other: &Finding,
+    member: Member<'_>,
+    path: &SyncPath<'_>,
+) -> bool {
+    let Some(edited) = &edit.object else {
+        return false;
+    };
+    if *edited == member.object.identity {
+        return true;
+    }
+
+    match path.find(edited) {
+        Some(secret) => secret.role == Role::Credentials && member.role == Role::Source,
+        None => edited.kind.ends_with("Policy") && other.rule == DENIED_CONNECTION,
+    }
+}

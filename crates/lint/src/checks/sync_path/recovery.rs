@@ -1,0 +1,175 @@
+//! States whether a revert would arrive after an object of the path fails, and how to recover.
+
+use ecow::{EcoString, eco_format};
+use model::{Identity, Object};
+use transition::internal::Sides;
+use yaml::Node;
+
+use super::members::{HELM_CONTROLLER, Member, OPERATOR, Role, SyncPath, is_suspended};
+
+/// The fields of a root or a source that hold only names, so that a command may quote them.
+const QUOTED_FIELDS: [&str; 8] = [
+    "decryption",
+    "dependsOn",
+    "path",
+    "provider",
+    "ref",
+    "secretRef",
+    "serviceAccountName",
+    "sourceRef",
+];
+
+/// Returns the notes for a finding about a member. `is_certain` is whether the member fails.
+pub(super) fn notes(
+    member: Member<'_>,
+    paths: Sides<&SyncPath<'_>>,
+    is_certain: bool,
+) -> Vec<EcoString> {
+    if member.is_applied_by_hand {
+        return vec!["Flux does not apply this manifest, so this change and its revert each need `kubectl apply -f`".into()];
+    }
+    if let Some(reason) = reason_for_arrival(member, paths.head) {
+        return vec![eco_format!("a revert would arrive, because {reason}")];
+    }
+
+    let object = member.object;
+    let keeps_old_pod = member.role == Role::Controller
+        && object.node.str_at(&["spec", "strategy", "type"]) != Some("Recreate")
+        && replicas(object) != 0;
+    let revert = if keeps_old_pod {
+        "a revert arrives only as long as the old pod runs, which ends once the new one is ready"
+    } else if is_certain {
+        "a revert would not arrive, because Flux needs this object to apply it"
+    } else {
+        "if this stops Flux from fetching or applying, a revert would not arrive"
+    };
+    vec![
+        revert.into(),
+        eco_format!("to recover, push the revert and {}", remedy(member, paths)),
+    ]
+}
+
+/// Returns why Flux can apply a revert although a member fails.
+fn reason_for_arrival(member: Member<'_>, path: &SyncPath<'_>) -> Option<EcoString> {
+    let (identity, owner) = (&member.object.identity, &member.owner.key);
+    if path.is_rejected(member.object) {
+        return Some("the cluster keeps the old version of this object".into());
+    }
+
+    let is_independent = match member.role {
+        Role::Root => {
+            let mut dependencies = member
+                .owner
+                .field(&["spec", "dependsOn"])
+                .into_iter()
+                .flat_map(Node::items);
+            owner.name != identity.name && dependencies.next().is_none()
+        }
+        Role::Controller | Role::Account => match identity.name.as_str() {
+            HELM_CONTROLLER => !owner.kind.installs_chart(),
+            OPERATOR => owner.kind != model::ComponentKind::ResourceSet,
+            _ => false,
+        },
+        _ => false,
+    };
+    is_independent.then(|| eco_format!("`{owner}` applies this object without needing it"))
+}
+
+fn remedy(member: Member<'_>, paths: Sides<&SyncPath<'_>>) -> EcoString {
+    let (object, identity) = (member.object, &member.object.identity);
+    let target = kubectl_target(identity);
+    let earlier = paths.base.rendered(identity).map(|it| it.object);
+
+    if paths.head.find(identity).is_none() && paths.head.rendered(identity).is_none() {
+        return "run `kubectl apply --server-side -f` with the object's earlier manifest".into();
+    }
+
+    match (member.role, earlier) {
+        (Role::Root | Role::Source, _) if is_suspended(object) => {
+            let kind = identity.kind.trim_end_matches("Repository").to_lowercase();
+            let family = if member.role == Role::Source {
+                "source "
+            } else {
+                ""
+            };
+            return eco_format!(
+                "run `flux resume {family}{kind} {} -n {}`",
+                word(&identity.name),
+                word(&identity.namespace)
+            );
+        }
+        (Role::Root | Role::Source, Some(earlier)) => {
+            if let Some(patch) = restoring_patch(earlier, object) {
+                return eco_format!("run `kubectl patch {target} --type=json -p '{patch}'`");
+            }
+        }
+        (Role::Controller, _) if replicas(object) == 0 => {
+            return eco_format!("run `kubectl scale {target} --replicas=1`");
+        }
+        (Role::Controller, _) => return eco_format!("run `kubectl rollout undo {target}`"),
+        (Role::Policy, None) => return eco_format!("run `kubectl delete {target}`"),
+        (Role::Account, _) => {
+            return eco_format!(
+                "undo the edit with `kubectl edit {target}`, then restart the controller"
+            );
+        }
+        _ => {}
+    }
+    eco_format!("undo the edit with `kubectl edit {target}`")
+}
+
+fn replicas(deployment: &Object) -> i64 {
+    deployment
+        .node
+        .path(&["spec", "replicas"])
+        .and_then(Node::as_i64)
+        .unwrap_or(1)
+}
+
+fn kubectl_target(identity: &Identity) -> String {
+    let target = format!(
+        "{}/{}",
+        word(&identity.kind).to_lowercase(),
+        word(&identity.name)
+    );
+    match identity.namespace.as_str() {
+        "" => target,
+        namespace => format!("{target} -n {}", word(namespace)),
+    }
+}
+
+/// Returns a name from the repository, unless a shell would interpret it.
+fn word(name: &str) -> &str {
+    if is_plain(name) { name } else { "NAME" }
+}
+
+fn is_plain(text: &str) -> bool {
+    link::is_literal(text)
+        && text
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "-_./:".contains(c))
+}
+
+/// Returns the JSON patch that restores a `spec`, unless it would quote more than names.
+fn restoring_patch(old: &Object, new: &Object) -> Option<String> {
+    let (old, new) = (old.node.get("spec")?, new.node.get("spec")?);
+    let edits = super::edits::between(old, new);
+    let mut fields: Vec<_> = edits.iter().filter_map(|edit| edit.path.first()).collect();
+    fields.dedup();
+
+    let mut operations = Vec::new();
+    for field in fields {
+        let path = ("path", Node::string(eco_format!("/spec/{field}")));
+        operations.push(match old.get(field) {
+            None => Node::map([("op", Node::string("remove")), path]),
+            Some(value) if QUOTED_FIELDS.contains(field) => {
+                Node::map([("op", Node::string("add")), path, ("value", value.clone())])
+            }
+            Some(_) => return None,
+        });
+    }
+
+    let is_empty = operations.is_empty();
+    let patch = yaml::to_json(&Node::seq(operations));
+    (!is_empty && patch.split(['[', ']', '{', '}', '"', ',']).all(is_plain)).then_some(patch)
+}
