@@ -58,7 +58,13 @@ pub(crate) fn possible_releases(
     let version = hints.version.as_deref().unwrap_or_default();
     let Some((major, minor)) = parse(version) else {
         let (oldest, newest) = guessed.into_inner();
-        return [2, oldest.into(), 0]..=[2, newest.into(), u32::MAX];
+        // The operator selects the newest patch release in a range.
+        let patch = if version.starts_with(">=") {
+            u32::MAX
+        } else {
+            0
+        };
+        return [2, oldest.into(), patch]..=[2, newest.into(), u32::MAX];
     };
     let (oldest, newest) = match version.split(['.', '-', '+']).nth(2).map(str::parse) {
         Some(Ok(patch)) => (patch, patch),

@@ -116,10 +116,12 @@ impl Installers {
         Some(&self.distribution.as_ref()?.range)
     }
 
-    /// Returns the release of Flux, if at least its minor version is known.
+    /// Returns the release of Flux, or a range if only its oldest minor version is known.
     pub(crate) fn version(&self) -> Option<EcoString> {
         match &self.distribution {
-            Some(distribution) => distribution.select(self.operator()),
+            Some(distribution) => distribution
+                .select(self.operator())
+                .or_else(|| distribution.open_range(self.operator())),
             None => self.of_image.clone().or_else(|| self.of_chart.clone()),
         }
     }

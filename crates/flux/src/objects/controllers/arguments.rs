@@ -53,7 +53,8 @@ pub enum ArgumentFault {
 
 impl Process {
     /// Checks the arguments against the version of the image, or else that of the cluster's Flux.
-    pub fn check(&self, entrypoint: &RenderedEntrypoint) -> Vec<BadArgument<'_>> {
+    /// `is_newest` replaces a guessed Flux with the newest release.
+    pub fn check(&self, entrypoint: &RenderedEntrypoint, is_newest: bool) -> Vec<BadArgument<'_>> {
         let Some(program) = Program::named(self.controller).filter(|_| self.is_flux) else {
             return Vec::new();
         };
@@ -65,7 +66,11 @@ impl Process {
             return self.check_version(program, version).unwrap_or_default();
         }
 
-        let assumed = parse_release(&entrypoint.flux_version);
+        let assumed = if is_newest {
+            Some([2, Versions::NEWEST_FLUX.into(), LATEST])
+        } else {
+            parse_release(&entrypoint.flux_version)
+        };
         let mut found = assumed.and_then(in_flux).unwrap_or_default();
         if found.is_empty() || !versions.flux_is_guess {
             return found;
@@ -77,10 +82,10 @@ impl Process {
             };
             for bad in &mut found {
                 if others.iter().all(|other| other.name != bad.name) {
-                    bad.doubt = Some(eco_format!(
-                        "Flux 2.{} is assumed; set `fluxVersion` in .fluxlint.yaml",
-                        versions.flux
-                    ));
+                    bad.doubt = Some(
+                        "some releases of Flux accept it; set `fluxVersion` in .fluxlint.yaml"
+                            .into(),
+                    );
                 }
             }
         }

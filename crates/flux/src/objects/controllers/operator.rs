@@ -44,6 +44,7 @@ pub(super) fn processes(spec: &Node, origin: Origin) -> Vec<Process> {
                 let key = key.unwrap_or("sharding.fluxcd.io/key");
                 flags.push(&eco_format!("--watch-label-selector={key}={shard}"));
             }
+            add_workload_identity(spec, flags);
             if controller != SOURCE {
                 add_profiles(spec, controller, flags);
             }
@@ -70,6 +71,15 @@ pub(crate) fn is_component(spec: &Node, controller: &str) -> bool {
         return schema::DEFAULT_FLUX_CONTROLLERS.contains(&controller);
     }
     names.any(|name| name == controller || yaml::unknown::contains(name))
+}
+
+fn add_workload_identity(spec: &Node, flags: &mut Flags) {
+    let setting = spec.path(&["cluster", "objectLevelWorkloadIdentity"]);
+    match setting.map(Node::as_bool) {
+        Some(Some(true)) => flags.push("--feature-gates=ObjectLevelWorkloadIdentity=true"),
+        Some(None) => flags.mark_incomplete(),
+        Some(Some(false)) | None => {}
+    }
 }
 
 fn add_profiles(spec: &Node, controller: &str, flags: &mut Flags) {

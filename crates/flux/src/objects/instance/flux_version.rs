@@ -95,18 +95,40 @@ impl Distribution {
 
     /// Returns the newest minor release whose manifests the operator can use, if that is known.
     pub fn newest_available(&self, operator: Option<Release>) -> Option<u32> {
-        let Some(artifact) = &self.artifact else {
-            return newest_shipped(operator?);
-        };
-
-        let parts = ImageParts::new(artifact);
-        let is_official = parts.repository.ends_with("/flux-operator-manifests");
-        let tag = parts.tag.filter(|_| is_official).and_then(parse_release);
-        let operator = operator.filter(|version| *version >= LIMITS_ARTIFACT_SINCE);
-        tag.into_iter()
-            .chain(operator)
+        self.limits(operator)
+            .into_iter()
             .filter_map(newest_shipped)
             .min()
+    }
+
+    /// Narrows an open range whose operator is newer than [`OPERATOR_VERSIONS`], and so has at least
+    /// the last release in there.
+    pub fn open_range(&self, operator: Option<Release>) -> Option<EcoString> {
+        let mut oldest = u32::from(oldest_minor(&self.range)?);
+        if !self.limits(operator).is_empty() {
+            oldest = oldest.max(newest_shipped([0, NEWEST_OPERATOR, 0])?);
+        }
+        (oldest > 0).then(|| eco_format!(">=2.{oldest}"))
+    }
+
+    /// Returns the versions of the artifact and of the operator that limit the available releases.
+    fn limits(&self, operator: Option<Release>) -> Vec<Release> {
+        let Some(artifact) = &self.artifact else {
+            return Vec::from_iter(operator);
+        };
+
+        // Another artifact may have any releases.
+        let parts = ImageParts::new(artifact);
+        if !parts.repository.ends_with("flux-operator-manifests") {
+            return Vec::new();
+        }
+        let operator = operator.filter(|version| *version >= LIMITS_ARTIFACT_SINCE);
+        parts
+            .tag
+            .and_then(parse_release)
+            .into_iter()
+            .chain(operator)
+            .collect()
     }
 }
 
