@@ -3,6 +3,7 @@
 pub use schema::internal::{
     Correction, Dictionary, Names, Site, Witnesses, is_slip, is_typo, nearest,
 };
+pub use schema::{Availability, FluxRelease, flux_availability};
 
 pub use crate::cache::{evict, retained};
 pub use crate::diagnostic::{Conversion, SkippedPolicy, conversion};

@@ -22,6 +22,8 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     crate::checks::validation_pass::report(linked, sink);
+    sink.check_change(crate::checks::flux_installation::upgrade::check_opened_range);
+
     for (at, component) in linked.world.components.iter().enumerate() {
         let mut found: BTreeMap<(&str, &str, &str), Vec<&Object>> = BTreeMap::new();
         for object in component.objects() {

@@ -54,6 +54,8 @@ const NAMESPACED_SYSCTLS: [&str; 7] = [
 ];
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    crate::checks::flux_installation::arguments::check(linked, sink);
+
     for workload in facts::running(linked) {
         let mut seen = FxHashSet::default();
         for refusal in linked.refusals(workload.id) {

@@ -5,11 +5,11 @@ use ecow::{EcoString, eco_format};
 use kubeapi::internal::selector;
 use link::internal::{self, Installation, resource};
 use link::{ClusterResourceRef, Deployed, Linked, ResourceRef};
-use model::Identity;
+use model::{Identity, Versions};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Node;
 
-use crate::checks::images;
+use crate::checks::{flux_installation, images};
 use crate::finding::Subject;
 use crate::framework::supersession::Topic;
 use crate::message::message;
@@ -52,10 +52,22 @@ impl<'a> Refused<'a> {
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     images::policies::check(linked, sink);
+    flux_installation::instance::check(linked, sink);
 
-    let found = find(linked);
+    let mut versions = linked.world.versions;
+    if sink
+        .change()
+        .is_some_and(flux_installation::upgrade::opens_range)
+    {
+        let newest = Versions::NEWEST_FLUX;
+        versions = versions.within(versions.possible_kubernetes(), newest..=newest);
+    }
+
+    let found = find(linked, versions);
     let change = sink.change().filter(|_| !found.is_empty());
-    let earlier = change.into_iter().flat_map(|it| find(it.base));
+    let earlier = change
+        .into_iter()
+        .flat_map(|it| find(it.base, it.base.world.versions));
     let ranks = FxHashMap::from_iter(earlier.map(|it| (it.key(), it.rank)));
     for refused in found {
         let is_worse = ranks
@@ -123,11 +135,11 @@ fn report(linked: &Linked<'_>, refused: Refused<'_>, is_worse: bool, sink: &mut 
 }
 
 /// Returns the worst refusal of each value.
-fn find<'a>(linked: &'a Linked<'a>) -> Vec<Refused<'a>> {
+fn find<'a>(linked: &'a Linked<'a>, versions: Versions) -> Vec<Refused<'a>> {
     let mut found = Vec::new();
     for (index, controller) in internal::catalog(linked).controllers().enumerate() {
         for rank in 0..controller.refuses.len() {
-            find_refusal(linked, index, controller, rank, &mut found);
+            find_refusal(linked, versions, index, controller, rank, &mut found);
         }
     }
 
@@ -139,6 +151,7 @@ fn find<'a>(linked: &'a Linked<'a>) -> Vec<Refused<'a>> {
 /// Adds the values to which one refusal applies. `index` is that of the controller in the catalog.
 fn find_refusal<'a>(
     linked: &'a Linked<'a>,
+    versions: Versions,
     index: usize,
     controller: &'a Controller,
     rank: usize,
@@ -151,7 +164,6 @@ fn find_refusal<'a>(
     let (strict, mut lenient): (Vec<_>, Vec<_>) =
         installations.partition(|it| enforces(linked, it, refusal));
 
-    let versions = linked.world.versions;
     let is_in_flux = versions.possible_flux().all(|it| refusal.is_in_flux(it));
     if is_in_flux {
         // An image that is pinned to another release counts, unless an upgrade replaces it.

@@ -27,6 +27,8 @@ struct Affected<'a> {
 }
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    sink.check_change(crate::checks::flux_installation::upgrade::check);
+
     let mut all: Vec<Affected<'_>> = Vec::new();
     for input in &linked.world.ignored_inputs {
         let IgnoredReason::VersionDependent { change, is_certain } = &input.reason else {
