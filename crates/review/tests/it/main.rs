@@ -9,6 +9,7 @@ mod commits;
 mod crds;
 mod faults;
 mod fixture;
+mod flux_versions;
 mod merges;
 mod random_merges;
 mod removals;
