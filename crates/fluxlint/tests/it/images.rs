@@ -2,6 +2,7 @@
 
 mod pulls;
 mod review;
+mod stated;
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};

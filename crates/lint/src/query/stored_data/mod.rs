@@ -1,6 +1,7 @@
 //! Decides whether the new image of a container can open the data of the old one.
 
 mod migration;
+mod stated;
 mod unknown_program;
 
 use catalog::internal::{Compatibility, ProgramChange, ProgramImage, VersionConflict};
@@ -17,6 +18,8 @@ pub(crate) enum Concern {
     Conflict(Conflict),
     /// The result is unknown, and usually harmless.
     Remark(Message),
+    /// The tags do not show a version on which the data depends.
+    HiddenVersion(Message),
 }
 
 /// The wording of a warning.
@@ -80,10 +83,17 @@ pub(crate) fn concern(change: &ChangeSet<'_>, update: &ImageUpdate) -> Option<Co
                 },
             )
         }
-        Compatibility::UnknownVersion(name) => Some(Concern::Remark(message!(
+        Compatibility::UnknownVersion(name) => Some(Concern::HiddenVersion(message!(
             "may get a version of {name} that cannot open its data: the images do not show both versions"
         ))),
-        Compatibility::Unknown if keeps_volume => unknown_program::concern(&new, images),
+        Compatibility::Unknown if keeps_volume => {
+            unknown_program::concern(&new, images).or_else(|| {
+                let remark =
+                    "gets an image that states a major version or a downgrade, on the same volume";
+                stated::hides_large_step(updates, update)
+                    .then(|| Concern::HiddenVersion(message!("{remark}")))
+            })
+        }
         Compatibility::Unknown | Compatibility::Supported => None,
     }
 }

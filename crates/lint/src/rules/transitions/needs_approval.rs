@@ -10,6 +10,7 @@ use crate::checks::removal::data;
 use crate::checks::updates::{self, Update, containers, kept_mounts};
 use crate::message::message;
 use crate::query::connections::{self, ConnectionChange, Shift};
+use crate::query::stored_data::{self, Concern};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -72,6 +73,9 @@ fn reasons(change: &ChangeSet<'_>, update: &Update) -> Vec<&'static str> {
             _ if risks_data => reasons.push("is a downgrade on stored data"),
             Some(_) if is_other_image => reasons.push("replaces another image"),
             Some(size) => reasons.push(describe(size)),
+            None if hides_version(change, update) => {
+                reasons.push("may be a major version on stored data")
+            }
             None => {}
         }
     }
@@ -136,6 +140,19 @@ fn keeps_data(change: &ChangeSet<'_>, update: &Update) -> bool {
         .filter(|image| image.object == object.id && image.new.starts_with(update.name.as_str()))
         .filter_map(|image| containers(change.head, change, image))
         .any(|(old, new)| old.is_some_and(|old| !kept_mounts(&old, &new).is_empty()))
+}
+
+/// Whether the tag of an image does not show a version on which its data depends.
+fn hides_version(change: &ChangeSet<'_>, update: &Update) -> bool {
+    let images = change.image_updates().iter();
+    images
+        .filter(|image| Some(image.object) == update.object && image.span == update.span)
+        .any(|image| {
+            matches!(
+                stored_data::concern(change, image),
+                Some(Concern::HiddenVersion(_))
+            )
+        })
 }
 
 fn report_update(change: &ChangeSet<'_>, update: &Update, reasons: &[&str], sink: &mut Sink<'_>) {
