@@ -107,6 +107,7 @@ rules! {
         "FL-D042" broken_template,
         "FL-D043" idle_placement,
         "FL-D044" sync_path { blocking: Blocking::Never, needs_fresh_approval: true },
+        "FL-D045" external_state { is_in_summary: true },
     }
     graph: ORDINARY {
         "FL-G001" dangling_reference,
