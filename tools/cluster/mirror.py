@@ -1,4 +1,4 @@
-"""Answers the requests of Helm, OCI and Git clients from a mirror, as `fluxlint vendor` writes it."""
+"""Answers the requests of Helm, OCI, S3 and Git clients from a mirror, as `fluxlint vendor` writes it."""
 
 import hashlib
 import json
@@ -12,7 +12,8 @@ from dataclasses import dataclass, field
 from email.message import Message
 from pathlib import Path
 from typing import Any
-from urllib.parse import quote, unquote, urlsplit
+from urllib.parse import parse_qs, quote, unquote, urlsplit
+from xml.sax.saxutils import escape
 
 # A path, or an object with the path under `file`.
 Entry = str | dict[str, str]
@@ -98,6 +99,7 @@ class Mirror:
 
         self.helm: dict[str, dict[str, dict[str, Entry]]] = index.get("helm", {})
         self.oci: dict[str, dict[str, Entry]] = index.get("oci", {})
+        self.buckets: dict[str, dict[str, Entry]] = index.get("bucket", {})
         self.files: dict[str, str] = index.get("http", {})
         self.git: dict[str, dict[str, Entry]] = {}
         for url, references in index.get("git", {}).items():
@@ -128,7 +130,33 @@ class Mirror:
         for base, charts in self.helm.items():
             if url.startswith(f"{base}/"):
                 return self.answer_as_helm_repository(charts, url.removeprefix(f"{base}/"))
+
+        bucket, _, key = unquote(parts.path).removeprefix("/").partition("/")
+        if prefixes := self.buckets.get(f"{parts.netloc}/{bucket}"):
+            return self.answer_as_bucket(prefixes, key, request.query)
         return None
+
+    def answer_as_bucket(self, prefixes: dict[str, Entry], key: str, query: str) -> Response | None:
+        objects: dict[str, bytes] = {}
+        for entry in prefixes.values():
+            with tarfile.open(self.locate(entry)) as tar:
+                objects |= {member.name: file.read() for member in tar if (file := tar.extractfile(member))}
+
+        if key in objects:
+            headers = {"ETag": digest_of(objects[key]), "Last-Modified": "Wed, 01 Jan 2020 00:00:00 GMT"}
+            return Response(objects[key], headers)
+        if key:
+            return None
+
+        parameters = parse_qs(query, keep_blank_values=True)
+        if "location" in parameters:
+            return Response(b"<LocationConstraint/>")
+        listing = "".join(
+            f"<Contents><Key>{escape(name)}</Key><ETag>{digest_of(content)}</ETag></Contents>"
+            for name, content in objects.items()
+            if name.startswith(parameters.get("prefix", [""])[0])
+        )
+        return Response(f"<ListBucketResult>{listing}</ListBucketResult>".encode())
 
     def answer_as_helm_repository(self, charts: dict[str, dict[str, Entry]], path: str) -> Response | None:
         if path == "index.yaml":
