@@ -287,11 +287,23 @@ impl SpecParser<'_> {
 fn health_check(node: &Node) -> Reference {
     Reference {
         api_version: text(node.get("apiVersion")),
-        kind: text(node.get("kind")).unwrap_or_default(),
+        kind: canonical_kind(text(node.get("kind")).unwrap_or_default()),
         namespace: text(node.get("namespace")).unwrap_or_default(),
         name: text(node.get("name")).unwrap_or_default(),
         span: name_span(node),
     }
+}
+
+/// Restores the capitals of a known kind. Kubernetes clients also resolve a kind in lower case.
+fn canonical_kind(written: EcoString) -> EcoString {
+    if written.contains(char::is_uppercase) {
+        return written;
+    }
+    kubeapi::served(kubeapi::NEWEST)
+        .map(|row| row.kind)
+        .chain(["HelmRelease", "Kustomization"])
+        .find(|kind| kind.eq_ignore_ascii_case(&written))
+        .map_or(written, EcoString::from)
 }
 
 fn health_expression(node: &Node) -> HealthExpression {

@@ -551,13 +551,15 @@ fn select(tree: &Tree, filter: &FileFilter) -> Result<Tree, EcoString> {
     apply_ignore_rules(&tree, filter)
 }
 
-/// Like the controller's Git library, matches directories by string prefix.
+/// Like the controller's Git library, matches directories by string prefix. An entry may also
+/// name a file.
 fn is_in_sparse_checkout(dirs: &[EcoString], path: &str, kind: Kind) -> bool {
     let dir = match kind {
         Kind::File => path.rsplit_once('/').map_or("", |(dir, _)| dir),
         Kind::Directory => path,
     };
-    dirs.iter().any(|prefix| dir.starts_with(prefix.as_str()))
+    dirs.iter()
+        .any(|prefix| dir.starts_with(prefix.as_str()) || prefix == path)
 }
 
 /// Applies ignore files and `spec.ignore` to a tree.

@@ -13,8 +13,8 @@ use crate::collect::links::{self, Links, Mention};
 use crate::collect::surroundings::{Question, Record, Surroundings};
 use crate::collect::workloads::Workloads;
 use crate::types::{
-    Cause, ClusterResourceRef, Declared, Import, Phase, ResourceRef, by_identity, core_object,
-    field_span, health_item, is_custom, is_late, object_span, resource,
+    Cause, ClusterResourceRef, Declared, Import, Phase, ResourceRef, awaited_item, by_identity,
+    core_object, field_span, health_item, is_custom, is_late, object_span, resource,
 };
 
 /// The references of a component.
@@ -135,7 +135,7 @@ impl SpecImports<'_> {
         let target = &dependency.reference;
         let (group, _) =
             kubeapi::split_api_version(target.api_version.as_deref().unwrap_or_default());
-        let resource_ref = self.imports.in_target_cluster(health_item(group, target));
+        let resource_ref = self.imports.in_target_cluster(awaited_item(group, target));
 
         // The bootstrap installs Flux and its CRDs.
         if target.kind == "FluxInstance"
@@ -279,11 +279,7 @@ impl SpecImports<'_> {
     }
 
     fn health_check(&mut self, target: &Reference) {
-        let group = target
-            .api_version
-            .as_deref()
-            .map_or("", |version| kubeapi::split_api_version(version).0);
-        let resource_ref = self.imports.in_target_cluster(health_item(group, target));
+        let resource_ref = self.imports.in_target_cluster(health_item(target));
         let mut import =
             self.imports
                 .import(Cause::HealthCheck, resource_ref, Phase::Ready, target.span);

@@ -196,16 +196,19 @@ pub(crate) fn is_custom(group: &str) -> bool {
 
 /// Returns the objects in a component's `healthChecks`.
 pub(crate) fn health_targets(component: &Component) -> impl Iterator<Item = ClusterResourceRef> {
-    component.health_checks().iter().map(|target| {
-        let version = target.api_version.as_deref().unwrap_or_default();
-        ClusterResourceRef::new(
-            &component.cluster,
-            health_item(kubeapi::split_api_version(version).0, target),
-        )
-    })
+    component
+        .health_checks()
+        .iter()
+        .map(|target| ClusterResourceRef::new(&component.cluster, health_item(target)))
 }
 
-pub(crate) fn health_item(group: &str, target: &Reference) -> ResourceRef {
+/// Returns the object of a health check, whose `apiVersion` defaults to `apps/v1`.
+pub(crate) fn health_item(target: &Reference) -> ResourceRef {
+    let (group, _) = kubeapi::split_api_version(target.api_version.as_deref().unwrap_or("apps/v1"));
+    awaited_item(group, target)
+}
+
+pub(crate) fn awaited_item(group: &str, target: &Reference) -> ResourceRef {
     if group.is_empty() && target.kind == "Namespace" {
         return ResourceRef::Namespace(target.name.clone());
     }

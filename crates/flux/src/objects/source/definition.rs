@@ -158,13 +158,14 @@ fn options(kind: &str, spec: &Node) -> SourceOptions {
     }
 }
 
-/// Reads `spec.ref` with the controller's precedence: commit, name, semver, tag, branch.
+/// Reads `spec.ref` with the controller's precedence: commit, name, tag, semver, branch. Its
+/// documentation puts `semver` before `tag`, but its Git client does not.
 fn git_reference(node: Option<&Node>) -> Option<EcoString> {
     let get = |field: &str| text(node?.get(field));
     get("commit")
         .or_else(|| get("name"))
-        .or_else(|| get("semver").map(|range| eco_format!("semver:{range}")))
         .or_else(|| get("tag").map(|tag| eco_format!("refs/tags/{tag}")))
+        .or_else(|| get("semver").map(|range| eco_format!("semver:{range}")))
         .or_else(|| get("branch").map(|branch| eco_format!("refs/heads/{branch}")))
 }
 
@@ -223,7 +224,7 @@ mod tests {
             (
                 "GitRepository",
                 "{tag: v1, semver: 1.x}",
-                Some("semver:1.x"),
+                Some("refs/tags/v1"),
             ),
             (
                 "GitRepository",

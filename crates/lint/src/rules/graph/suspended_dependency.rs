@@ -1,11 +1,12 @@
 //! FL-G010: a component waits for a suspended object.
 
 use ecow::{EcoString, eco_format};
-use link::{Linked, SuspendedWait, WaitRelation};
+use link::{Linked, ResourceRef, SuspendedWait, WaitRelation};
+use yaml::Node;
 
 use crate::compat::legacy;
 use crate::message::{Message, message};
-use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
+use crate::{ChangeSet, Evidence, FindingKey, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G010",
@@ -23,15 +24,52 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let (needs, other, help) = clauses(linked, &held);
         let message = message!("{needs}, which is suspended: on an empty cluster {other}");
         let ready = link::Event::Component(held.component, link::Phase::Ready);
+
+        let is_running = sink
+            .change()
+            .is_some_and(|change| keeps_artifact(change, &held));
+        let severity = if is_running {
+            Severity::Warning
+        } else {
+            RULE.severity
+        };
+        let note = "the running cluster keeps the last artifact, and gets no newer one";
         sink.report([held.component], message)
+            .severity(severity)
             .key(linked.name(held.component))
             .key(suspended_key(linked, &held))
             .at(held.span)
             .detail_at("suspended here", held.suspended)
+            .details(is_running.then(|| note.into()))
             .details(phrases::blocked(linked, &[ready], &[held.component]))
             .help(help)
             .done();
     }
+}
+
+/// Whether the change suspends a source that has produced an artifact in the base.
+fn keeps_artifact(change: &ChangeSet<'_>, held: &SuspendedWait) -> bool {
+    let WaitRelation::Source(import) = held.by else {
+        return false;
+    };
+    let source = &change.head.imports[import].place;
+    let ResourceRef::Object {
+        group,
+        kind,
+        namespace,
+        name,
+    } = &source.item
+    else {
+        return false;
+    };
+
+    let old = change
+        .base
+        .find_object(&source.cluster, group, kind, namespace, name);
+    let was_active = old
+        .is_some_and(|old| old.field(&["spec", "suspend"]).and_then(Node::as_bool) != Some(true));
+    // The commit that resumes the source of a root would never arrive.
+    was_active && !change.head.is_root(held.component)
 }
 
 /// Describes the dependency, its consequence and the remedy.

@@ -103,7 +103,7 @@ fn installer<'a>(linked: &Linked<'a>, at: usize) -> Option<Installer<'a>> {
     )?;
 
     // In source-controller's order of precedence.
-    let (tag, span) = ["commit", "name", "semver", "tag"]
+    let (tag, span) = ["commit", "name", "tag", "semver"]
         .iter()
         .find_map(|field| catalog::named(source.field(&["spec", "ref"])?, field))?;
     let module = match linked.world.go_modules.get(key) {
