@@ -4,6 +4,7 @@ pub(crate) mod broken_reference;
 pub(crate) mod container_contract;
 pub(crate) mod encryption;
 pub(crate) mod facts;
+pub(crate) mod flux_fields;
 pub(crate) mod flux_installation;
 pub(crate) mod images;
 pub(crate) mod missing_input;

@@ -1,8 +1,8 @@
-//! FL-R014: the credentials, decryption key or kubeconfig of a Flux object do not exist.
+//! FL-R014: the credentials, decryption key or kubeconfig of a Flux object are missing or incomplete.
 
 use link::{Cause, Import, Linked, Phase};
 
-use crate::checks::broken_reference;
+use crate::checks::{broken_reference, flux_fields};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Error,
     evidence: Evidence::Authoritative,
     question: FindingSource::Graph,
-    summary: "a source's credentials, a decryption key or a kubeconfig is missing from its namespace",
+    summary: "a source's credentials, a decryption key or a kubeconfig is missing or incomplete",
     check,
 };
 
@@ -23,6 +23,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             && linked.is_missing(import)
     });
     broken_reference::report_flux_imports(linked, sink, imports, effect);
+
+    flux_fields::report_credentials(linked, sink);
 }
 
 fn effect(import: &Import) -> &'static str {
