@@ -26,8 +26,11 @@ struct Deployment<'a> {
 /// Returns the processes for the `spec` of a FluxInstance.
 pub(super) fn processes(spec: &Node, origin: Origin) -> Vec<Process> {
     let shards = items(spec.path(&["sharding", "shards"])).filter_map(Node::as_str);
+    let is_sharded = items(spec.path(&["sharding", "shards"])).next().is_some();
+    let key = spec.str_at(&["sharding", "key"]);
+    let key = key.unwrap_or("sharding.fluxcd.io/key");
+
     let mut processes = Vec::new();
-    // Shards come first, so the main process receives the objects that none of them selects.
     for shard in shards.map(Some).chain([None]) {
         for controller in CONTROLLERS {
             let mut process = Process::new(origin, controller, origin == Origin::Instance);
@@ -40,9 +43,9 @@ pub(super) fn processes(spec: &Node, origin: Origin) -> Vec<Process> {
 
             let flags = &mut process.flags;
             if let Some(shard) = shard {
-                let key = spec.str_at(&["sharding", "key"]);
-                let key = key.unwrap_or("sharding.fluxcd.io/key");
                 flags.push(&eco_format!("--watch-label-selector={key}={shard}"));
+            } else if is_sharded && has_shards {
+                flags.push(&eco_format!("--watch-label-selector=!{key}"));
             }
             add_workload_identity(spec, flags);
             if controller != SOURCE {

@@ -3,9 +3,16 @@
 //!
 //! Findings name fields and never quote their values, which may be substituted from a Secret.
 
+mod charts;
+mod components;
 mod credentials;
 mod fault;
+mod gates;
+mod generators;
 mod object;
+mod revisions;
+mod shards;
+mod sources;
 
 use link::Linked;
 
@@ -15,6 +22,20 @@ use object::FluxObject;
 
 /// Adds the faults of an object to a list.
 type Check = fn(&FluxObject<'_>, &mut Vec<Fault>);
+
+/// Reports the values with which an object cannot be reconciled.
+pub(crate) fn report_refused(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let checks: [Check; 7] = [
+        sources::check,
+        revisions::check,
+        charts::check,
+        generators::check,
+        components::check,
+        gates::check,
+        shards::check,
+    ];
+    report(linked, sink, &checks);
+}
 
 /// Reports the credentials that lack the keys which their field requires.
 pub(crate) fn report_credentials(linked: &Linked<'_>, sink: &mut Sink<'_>) {
