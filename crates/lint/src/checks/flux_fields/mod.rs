@@ -9,14 +9,17 @@ mod credentials;
 mod fault;
 mod gates;
 mod generators;
+mod ignored;
 mod object;
+mod overridden;
 mod revisions;
 mod shards;
 mod sources;
 
 use link::Linked;
 
-use crate::Sink;
+use crate::message::message;
+use crate::{ChangeSet, Sink};
 use fault::Fault;
 use object::FluxObject;
 
@@ -40,6 +43,30 @@ pub(crate) fn report_refused(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 /// Reports the credentials that lack the keys which their field requires.
 pub(crate) fn report_credentials(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     report(linked, sink, &[credentials::check]);
+}
+
+/// Reports the settings that suggest a behaviour which the object does not have.
+pub(crate) fn report_ignored(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    report(linked, sink, &[ignored::check]);
+}
+
+/// Reports the edits to a field that something unchanged overrides.
+pub(crate) fn report_overridden(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
+    for sides in change.accepted_edits() {
+        let old = FluxObject::defined_by(change.base, sides.base);
+        let new = FluxObject::defined_by(change.head, sides.head);
+
+        for (base, head) in old.iter().zip(&new) {
+            for edit in overridden::edits(base, head) {
+                let field = head.describe(edit.field);
+                let message = message!("the edit to {field} has no effect");
+                Fault::new(head, edit.field, message)
+                    .note_at(edit.reason, edit.winner)
+                    .help(edit.help)
+                    .report(head, sink);
+            }
+        }
+    }
 }
 
 fn report(linked: &Linked<'_>, sink: &mut Sink<'_>, checks: &[Check]) {

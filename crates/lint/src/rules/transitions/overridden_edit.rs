@@ -7,7 +7,7 @@ use rustc_hash::FxHashSet;
 use transition::internal::Sides;
 use yaml::Node;
 
-use crate::checks::{images, values};
+use crate::checks::{flux_fields, images, values};
 use crate::message::message;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -31,6 +31,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     }
     report_empty_variables(change, sink);
     report_overridden_values(change, sink);
+    flux_fields::report_overridden(change, sink);
     images::edits::check(change, sink);
 }
 

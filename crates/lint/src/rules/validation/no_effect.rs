@@ -1,9 +1,10 @@
-//! FL-V013: a kustomization field, patch or image entry has no effect.
+//! FL-V013: a patch, an image entry, or a field of a kustomization or Flux object has no effect.
 
 use link::Linked;
 use model::{IgnoredInput, IgnoredReason};
 
 use crate::advice::correction::{Correction, Site};
+use crate::checks::flux_fields;
 use crate::message::message;
 use crate::{Evidence, FindingKey, FindingSource, Rule, Severity, Sink, nearest};
 
@@ -13,11 +14,13 @@ pub(crate) const RULE: Rule = Rule {
     severity: Severity::Warning,
     evidence: Evidence::Authoritative,
     question: FindingSource::Render,
-    summary: "a kustomization field, patch or image entry has no effect",
+    summary: "a patch, an image entry, or a field of a kustomization or Flux object has no effect",
     check,
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    flux_fields::report_ignored(linked, sink);
+
     for input in &linked.world.ignored_inputs {
         let name = &input.name;
         let (message, note, help) = match &input.reason {
