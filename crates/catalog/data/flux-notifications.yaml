@@ -68,6 +68,7 @@ kinds:
         field: spec.resources
         # helm-controller creates HelmCharts.
         unless: kind == 'HelmChart'
+        unrestricted: true
         severity: warning
         effect: the webhook fails ("unable to read")
     selects:

@@ -185,6 +185,8 @@ pub(crate) struct LinkRule {
     #[serde(default)]
     pub grant: bool,
     #[serde(default)]
+    pub unrestricted: bool,
+    #[serde(default)]
     pub fails: Vec<Failure>,
     #[serde(default)]
     pub omits: Vec<Omission>,

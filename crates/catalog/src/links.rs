@@ -66,6 +66,11 @@ impl<'a> Link<'a> {
         self.rule.grant
     }
 
+    /// Whether its controller ignores which namespaces the target allows.
+    pub fn is_unrestricted(&self) -> bool {
+        self.rule.unrestricted
+    }
+
     /// Whether the object works in part without the target.
     pub fn is_tolerated(&self) -> bool {
         self.rule.severity == Some(Severity::Warning) || self.rule.once

@@ -202,6 +202,7 @@ impl<'a> Links<'a> {
             is_need: link.strength == Strength::Need,
             is_tolerated: link.is_tolerated(),
             needs_grant: link.needs_grant(),
+            is_unrestricted: link.is_unrestricted(),
         }
     }
 

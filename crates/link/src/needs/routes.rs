@@ -48,6 +48,7 @@ impl Linked<'_> {
 
         let catalog = &self.exports.catalog;
         if from.namespace == import.place.item.namespaced_name().0
+            || declared.is_unrestricted
             || from.namespace.is_empty()
             || is_undecided(&from.namespace)
             || catalog.is_cluster_scoped(&from.group, &from.kind)

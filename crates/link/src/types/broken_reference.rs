@@ -38,6 +38,8 @@ pub struct Declared {
     pub is_tolerated: bool,
     /// Whether a target in another namespace needs a ReferenceGrant.
     pub needs_grant: bool,
+    /// Whether the controller ignores which namespaces the target allows.
+    pub(crate) is_unrestricted: bool,
 }
 
 /// An [`Obstacle`] that applies in a cluster.
