@@ -13,7 +13,7 @@ const MAX_PRESETS: usize = 256;
 /// The length of a chain of presets.
 const MAX_CHAIN: usize = 10;
 
-/// The length of a reference with its arguments, and of a key.
+/// The length of a reference with its arguments, and of an origin.
 const MAX_NAME: usize = 256;
 
 /// The size of all presets, with their arguments filled in.
@@ -106,12 +106,12 @@ impl<'a> Resolver<'a> {
             // The current name of an option takes precedence.
             if let Some(current) = migrate(key, value) {
                 let mut migrated =
-                    self.own_options(&current, file, &format!("{origin}, as `{key}`"));
+                    self.own_options(&current, file, &inside(origin, &format!("as `{key}`")));
                 migrated.merge(section);
                 section = migrated;
             } else if key == "packageRules" {
                 for (index, rule) in items(value).iter().enumerate() {
-                    let origin = format!("{origin}, `packageRules[{index}]`");
+                    let origin = inside(origin, &format!("`packageRules[{index}]`"));
                     section.rules.push(self.resolve(rule, file, &origin));
                 }
             } else if !value.is_object() {
@@ -120,8 +120,8 @@ impl<'a> Resolver<'a> {
                     origin: origin.into(),
                 };
                 section.options.insert(key.clone(), assignment);
-            } else if key.len() <= MAX_NAME {
-                let child = self.resolve(value, file, &format!("{origin}, `{key}`"));
+            } else {
+                let child = self.resolve(value, file, &inside(origin, &format!("`{key}`")));
                 section
                     .children
                     .entry(key.clone())
@@ -142,7 +142,11 @@ impl<'a> Resolver<'a> {
         let (name, arguments) = reference.split_once('(').unwrap_or((reference, ""));
         let file = match Preset::parse(name, parent) {
             Preset::BuiltIn(options) => {
-                return Ok(self.resolve(&options, parent, &format!("{origin}, preset `{name}`")));
+                return Ok(self.resolve(
+                    &options,
+                    parent,
+                    &inside(origin, &format!("preset `{name}`")),
+                ));
             }
             Preset::Elsewhere => return Err("it is outside this repository".into()),
             Preset::File(file) => file,
@@ -219,6 +223,14 @@ impl<'a> Resolver<'a> {
     }
 }
 
+/// Names a part of `origin`. Each option stores its origin, so long keys must not multiply.
+fn inside(origin: &str, part: &str) -> String {
+    if origin.len() + part.len() > MAX_NAME {
+        return origin.into();
+    }
+    format!("{origin}, {part}")
+}
+
 /// Returns the current form of an option that Renovate still accepts in an older one.
 fn migrate(key: &str, value: &Value) -> Option<Value> {
     Some(match (key, value.as_str()) {
@@ -240,7 +252,7 @@ fn migrate(key: &str, value: &Value) -> Option<Value> {
             // For this analysis, it only matters that the rule has a condition.
             json!({"matchPackageNames": value})
         }
-        (_, Some(text @ ("true" | "false"))) if key.len() <= MAX_NAME => {
+        (_, Some(text @ ("true" | "false"))) => {
             json!({key: text == "true"})
         }
         _ => return None,
