@@ -173,8 +173,8 @@ fn take_flux_upgrade(
 
     // Without a new controller, nothing but the labels has a reason to differ.
     let images = texts.map(|text| {
-        let lines = text.lines().map(str::trim_start);
-        lines.filter(|line| line.contains("image: ") && line.contains("-controller:"))
+        let words = text.split_whitespace();
+        words.filter(|word| word.contains("-controller:"))
     });
     if images.base.eq(images.head) {
         return None;
