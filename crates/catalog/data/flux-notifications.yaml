@@ -22,7 +22,6 @@ kinds:
           - source.toolkit.fluxcd.io/HelmRepository
           - source.toolkit.fluxcd.io/OCIRepository
         field: spec.eventSources
-      - {kind: Namespace, field: spec.eventSources.namespace}
     selects:
       - kind: *subjects
         field: spec.eventSources
@@ -37,15 +36,15 @@ kinds:
       # The root and its source may have no manifest.
       - kind: *subjects
         field: spec.eventSources
-        when: self.name == '*' && !has(self.matchLabels) && self.?namespace.orValue(ns) != '*'
+        when: self.?namespace.orValue(ns) != '*' && !has(self.matchLabels)
         namespaces: "*"
-        among: target.kind == self.kind
+        among: target.kind == self.kind && (self.name == '*' || self.name == target.metadata.name)
         matches: >-
           target.metadata.namespace == self.?namespace.orValue(ns)
-          || self.?namespace.orValue(ns) == 'flux-system' && self.kind in ['GitRepository', 'Kustomization']
+          || self.?namespace.orValue(ns) == 'flux-system' && self.name in ['*', 'flux-system'] && self.kind in ['GitRepository', 'Kustomization']
         required: true
         wildcard: true
-        effect: "`*` covers only one namespace, by default that of the Alert, so it sends no notification for this source"
+        effect: a source covers only one namespace, by default that of the Alert, so this one sends no notification
   - group: notification.toolkit.fluxcd.io
     kind: Provider
     unless: object.spec.suspend

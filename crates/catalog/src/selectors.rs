@@ -78,7 +78,7 @@ impl<'a> Selector<'a> {
         self.rule.required
     }
 
-    /// Whether it selects whatever a namespace has, and so may be meant for future objects.
+    /// Whether it may be meant for future objects, as a wildcard is.
     pub fn is_wildcard(&self) -> bool {
         self.rule.wildcard
     }

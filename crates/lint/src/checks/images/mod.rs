@@ -3,5 +3,6 @@
 pub(crate) mod edits;
 pub(crate) mod markers;
 pub(crate) mod policies;
+pub(crate) mod push_branch;
 mod sample;
 mod selection;

@@ -1,4 +1,4 @@
-//! ImagePolicies that cannot order tags, whichever tags the registry has.
+//! ImagePolicies that do not select the newest tag, whichever tags the registry has.
 
 use ecow::eco_format;
 use helm::semver::Constraint;
@@ -8,15 +8,37 @@ use yaml::Node;
 use super::selection::{Patterns, Selection};
 use crate::checks::facts::{self, Basis, Facts, Violation};
 use crate::message::message;
-use crate::{Sink, phrases};
+use crate::{ChangeSet, Sink, phrases};
+
+const GROUP: &str = "image.toolkit.fluxcd.io";
 
 pub(crate) fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let patterns = Patterns::default();
-    let policies = linked.objects_of_kind("image.toolkit.fluxcd.io", "ImagePolicy");
+    let policies = linked.objects_of_kind(GROUP, "ImagePolicy");
     facts::check(linked, sink, policies, &|_, policy, facts| {
         if policy.field(&["spec", "suspend"]).and_then(Node::as_bool) != Some(true) {
             check_range(policy, facts);
             check_filter(policy, &patterns, facts);
+        }
+    });
+}
+
+/// Reports a policy that a change turns from the highest tag to the lowest.
+pub(crate) fn check_reversals(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
+    let policies = change.head.objects_of_kind(GROUP, "ImagePolicy");
+    facts::check(change.head, sink, policies, &|_, policy, facts| {
+        for name in ["alphabetical", "numerical"] {
+            let Some(settings) = policy.field(&["spec", "policy", name]) else {
+                continue;
+            };
+            let order = settings.get("order").unwrap_or(settings);
+
+            facts.require(&["ascending"], order.as_str() != Some("desc"), || {
+                let message = message!("{} now selects the lowest tag", phrases::object(policy.identity()));
+                Violation::new(Basis::Guessed, order, message)
+                    .note("a policy takes the last tag in its order, so marked values go back to the oldest image")
+                    .help("use `order: asc` for the newest image")
+            });
         }
     });
 }

@@ -22,6 +22,7 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     images::markers::check(linked, sink);
+    sink.check_change(images::policies::check_reversals);
 
     for input in &linked.world.ignored_inputs {
         let IgnoredReason::Marker(fault) = &input.reason else {

@@ -52,6 +52,7 @@ impl<'a> Refused<'a> {
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     images::policies::check(linked, sink);
+    images::push_branch::check(linked, sink);
     flux_installation::instance::check(linked, sink);
 
     let mut versions = linked.world.versions;

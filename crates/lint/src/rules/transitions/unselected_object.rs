@@ -266,6 +266,8 @@ impl<'a> Selectors<'a> {
                 && kind_and_name(other.owner) == kind_and_name(owned.owner)
                 && self.test(other, candidate).is_some()
                 && self.missed(other).is_none()
+                && other.selector.node().str_at(&["name"])
+                    == owned.selector.node().str_at(&["name"])
         })
     }
 
