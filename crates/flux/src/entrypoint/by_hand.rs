@@ -138,6 +138,18 @@ pub(super) fn configure(graph: &FileGraph<'_>, entrypoint: &mut Entrypoint, file
     entrypoint.bootstrap.unusable_files = unusable;
 }
 
+/// Whether a directory has a Kustomization that applies it, beside the source of that. A disabled
+/// application uses the source of its cluster instead.
+pub(super) fn is_self_contained(graph: &FileGraph<'_>, directory: &EcoString) -> bool {
+    !directory.split('/').any(layout::is_unused)
+        && graph.scan.kustomizations.iter().any(|manifest| {
+            layout::parent(&manifest.file) == directory.as_str()
+                && may_be_root(manifest)
+                && graph.target(manifest).as_ref() == Some(directory)
+                && read(graph, manifest, &[]).source.definition.is_some()
+        })
+}
+
 /// Whether a manifest is no patch, and applies to the cluster that it is in.
 fn may_be_root(manifest: &Manifest) -> bool {
     let has = |field| manifest.object.node.path(&["spec", field]).is_some();

@@ -15,8 +15,8 @@ use yaml::Node;
 use crate::entrypoint::candidates::{Candidate, Rank};
 use crate::entrypoint::file_graph::{FileGraph, Link, PathId};
 use crate::entrypoint::{
-    BootstrapOrigin, Entrypoint, OtherRoot, RootSource, add_ons, instances, root_kustomization,
-    source_of,
+    BootstrapOrigin, Entrypoint, OtherRoot, RootSource, add_ons, by_hand, instances,
+    root_kustomization, source_of,
 };
 use crate::heuristics::layout::{self, are_peers, parent};
 
@@ -31,7 +31,11 @@ pub(super) fn choose(graph: &FileGraph<'_>, mut candidates: Vec<Candidate>) -> V
     candidates.retain(|one| match one.rank {
         Rank::Bootstrapped | Rank::SelfApplied | Rank::AddOn => true,
         Rank::Named | Rank::Conventional => !above_declared.contains(one.path()),
-        Rank::Unapplied => above_declared.is_empty(),
+        Rank::Unapplied => {
+            above_declared.is_empty()
+                || (!above_declared.contains(one.path())
+                    && by_hand::is_self_contained(graph, one.path()))
+        }
     });
 
     let is_settled = |one: &Candidate| {

@@ -380,3 +380,18 @@ fn any_file_may_hold_the_command_that_applies_manifests() {
     ));
     assert!(!is_applied("up.sh", "kubectl apply -k /tmp/seed/keys"));
 }
+
+#[test]
+fn an_unlisted_root_beside_a_bootstrapped_cluster_needs_its_own_source() {
+    let root = ks("lab", "./deploy/lab");
+    for (manifest, clusters) in [(SOURCE.to_owned() + &root, 2), (root, 1)] {
+        let files = bootstrapped(&[
+            (
+                "deploy/lab/kustomization.yaml",
+                "resources: [../../apps/db/cm.yaml]\n",
+            ),
+            ("deploy/lab/root.yaml", &manifest),
+        ]);
+        assert_eq!(read(&files).len(), clusters, "{manifest}");
+    }
+}

@@ -105,3 +105,44 @@ fn the_root_provides_runtime_crds_under_its_former_name() {
     assert!(providers("flux-system/root").contains("[0]"));
     assert!(providers("flux-system/flux-system").contains("[0, 1]"));
 }
+
+#[test]
+fn a_root_that_is_applied_by_hand_keeps_its_assumed_name_in_suppressions() {
+    let mut files = Files::from([
+        (
+            "clusters/main/kustomization.yaml".into(),
+            "resources: [own.yaml]\n".into(),
+        ),
+        (
+            "clusters/main/own.yaml".into(),
+            config_map("Own_Name", "default"),
+        ),
+    ]);
+    let error = |files: &Files| {
+        let analysis = fixture::analyse(files, None);
+        let mut findings = analysis.findings();
+        findings
+            .find(|it| it.severity == lint::Severity::Error)
+            .cloned()
+    };
+    let assumed = error(&files).unwrap();
+
+    files.insert(
+        "clusters/main/root.yaml".into(),
+        kustomization("lab", "clusters/main"),
+    );
+    let real = error(&files).unwrap();
+    assert_eq!(real.components[0].to_string(), "flux-system/lab");
+
+    // Baselines hash these parts of a member.
+    let former = lint::internal::with_former_root(&real).remove(0);
+    assert_eq!(former.members[0].component, assumed.members[0].component);
+    assert_eq!(former.members[0].key, assumed.members[0].key);
+
+    let config = format!(
+        "ignore: [{{rule: {}, component: flux-system/flux-system}}]",
+        real.rule
+    );
+    files.insert(config::FILE_NAME.into(), config);
+    assert!(error(&files).is_none());
+}
