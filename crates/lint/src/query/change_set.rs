@@ -36,7 +36,8 @@ pub(crate) struct ChangeSet<'a> {
     pub rejected: Rejected,
     /// The clusters whose connections may differ.
     pub connections: Vec<Connections<'a>>,
-    base_sources: &'a SourceMap,
+    /// The files that the spans of the base refer to.
+    pub base_sources: &'a SourceMap,
     deleted: FxHashSet<ObjectId>,
     counterparts: Counterparts<'a>,
     dependents: OnceLock<Dependents>,

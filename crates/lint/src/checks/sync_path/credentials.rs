@@ -5,28 +5,36 @@ use std::collections::BTreeSet;
 use model::Object;
 use model::internal::secret_value;
 use transition::internal::Sides;
-use yaml::{Node, unknown};
+use yaml::{Node, SourceMap, unknown};
 
 use super::members::Role;
 use super::{Hazard, edits};
 use crate::message::message;
 
-pub(super) fn hazards(secret: Sides<&Object>, role: Role) -> Vec<Hazard> {
+pub(super) fn hazards(
+    secret: Sides<&Object>,
+    role: Role,
+    sources: Sides<Option<&SourceMap>>,
+) -> Vec<Hazard> {
     if secret.head.identity.kind == "ExternalSecret" {
         return of_external_secret(secret, role);
     }
 
     let (old, new) = (keys(secret.base), keys(secret.head));
+
     // Encrypting again replaces every ciphertext, whereas an edit keeps those of the other values.
     let is_reencrypted = !old.iter().any(|key| {
-        let before = value(secret.base, key);
-        unknown::contains(&before) && before == value(secret.head, key)
+        let before = value(secret.base, key, sources.base);
+        unknown::contains(&before) && before == value(secret.head, key, sources.head)
     });
 
     let mut hazards = Vec::new();
     for key in old.union(&new) {
         let (was_set, is_set) = (old.contains(key), new.contains(key));
-        let (before, after) = (value(secret.base, key), value(secret.head, key));
+        let (before, after) = (
+            value(secret.base, key, sources.base),
+            value(secret.head, key, sources.head),
+        );
 
         let is_harmless = match (was_set, is_set) {
             (true, false) => false,
@@ -64,11 +72,27 @@ fn keys(secret: &Object) -> BTreeSet<&str> {
 }
 
 /// Returns the value of a key, or the marker of its ciphertext.
-fn value(secret: &Object, key: &str) -> yaml::Text {
-    match secret.node.str_at(&["spec", "encryptedData", key]) {
-        Some(sealed) => unknown::marker(sealed),
-        None => secret_value(&secret.node, key).unwrap_or_default(),
+fn value(secret: &Object, key: &str, source_map: Option<&SourceMap>) -> yaml::Text {
+    if let Some(sealed) = secret.node.str_at(&["spec", "encryptedData", key]) {
+        return unknown::marker(sealed);
     }
+    source_map
+        .and_then(|source_map| sops_marker(&secret.node, key, source_map))
+        .or_else(|| secret_value(&secret.node, key))
+        .unwrap_or_default()
+}
+
+/// Reads a ciphertext from its file, because the marker in a build depends only on its position.
+fn sops_marker(secret: &Node, key: &str, source_map: &SourceMap) -> Option<yaml::Text> {
+    let value = secret
+        .path(&["stringData", key])
+        .or(secret.path(&["data", key]))?;
+    let span = source_map.resolve(value.span)?;
+    let file = source_map.get(span.file)?;
+
+    let written = file.text.get(span.start as usize..span.end as usize)?;
+    let (ciphertext, _) = written.split_once("ENC[")?.1.split_once(']')?;
+    value.unknown.then(|| unknown::marker(ciphertext))
 }
 
 fn of_external_secret(secret: Sides<&Object>, role: Role) -> Vec<Hazard> {

@@ -126,9 +126,13 @@ impl<'a> FieldEdit<'a> {
     /// Describes the edit. Values are left out, because they may be credentials.
     pub fn hazard(&self) -> Hazard {
         let shown = match self.path.as_slice() {
-            ["metadata", ..] => &self.path,
             [.., "labels" | "annotations", _] => &self.path,
-            path => &path[..self.shown],
+            path => {
+                // The name of a section or a list alone would not identify the setting.
+                let list = path.iter().rposition(|key| NAMED_LISTS.contains(key));
+                let length = self.shown.max(list.unwrap_or(0) + 2);
+                &path[..length.min(path.len())]
+            }
         };
         let field = shown.join(".");
         let field = field.trim_start_matches("spec.template.spec.");

@@ -72,7 +72,11 @@ pub(super) fn hazards(
                     || controller != KUSTOMIZE_CONTROLLER
                     || path.roots().all(|root| root.service_account().is_some())
             }
-            "sops-age-secret" => before.is_none(),
+            "sops-age-secret" => {
+                let mut components = path.linked.world.components.iter();
+                before.is_none()
+                    || !components.any(|it| it.decrypts() && it.decryption_secret().is_none())
+            }
             _ if TUNING_FLAGS.iter().any(|start| name.starts_with(start)) => {
                 after.is_none_or(|value| is_well_formed(name, value))
             }

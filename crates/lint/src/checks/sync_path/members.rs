@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::SOURCE_GROUP;
 use link::{Deployed, Linked, items_at};
-use model::{Component, ComponentKey, ComponentKind, Identity, Object};
+use model::{Component, ComponentKey, ComponentKind, Identity, Object, State};
 use validation::Blocks;
 use yaml::Node;
 
@@ -73,7 +73,8 @@ pub(super) struct Member<'a> {
     pub object: &'a Object,
     /// The component that applies it, or the root that it defines.
     pub owner: &'a Component,
-    pub is_applied_by_hand: bool,
+    /// Whether it is the manifest of a root that is suspended or fails to build.
+    pub is_unbuilt: bool,
 }
 
 impl<'a> Member<'a> {
@@ -82,7 +83,7 @@ impl<'a> Member<'a> {
             role,
             object: deployed.object,
             owner: deployed.component,
-            is_applied_by_hand: false,
+            is_unbuilt: false,
         }
     }
 }
@@ -285,15 +286,14 @@ impl<'a> SyncPath<'a> {
 
     fn add_root(&mut self, root: &'a Component) {
         if let Some(object) = root.object.as_deref() {
-            // An instance stands for the root that it creates, and a failed build shows no patches.
-            let stands_alone = self.instance().is_none() && (root.is_rendered() || root.suspended);
             match self.rendered(&object.identity) {
                 Some(applied) => self.add(Role::Root, applied),
-                None if stands_alone => self.members.push(Member {
+                // An instance stands for the root that it creates.
+                None if self.instance().is_none() => self.members.push(Member {
                     role: Role::Root,
                     object,
                     owner: root,
-                    is_applied_by_hand: !root.suspended,
+                    is_unbuilt: matches!(root.state, State::Failed(_) | State::Opaque(_)),
                 }),
                 None => {}
             }

@@ -19,7 +19,7 @@ mod recovery;
 use ecow::EcoString;
 use model::Object;
 use transition::internal::Sides;
-use yaml::Span;
+use yaml::{SourceMap, Span};
 
 use crate::ChangeSet;
 use crate::message::{Message, message};
@@ -64,7 +64,14 @@ pub(crate) struct Endangered<'a> {
 }
 
 /// Returns the objects of the path whose edits may keep later commits from arriving.
-pub(crate) fn endangered<'a>(change: &ChangeSet<'a>) -> Vec<Endangered<'a>> {
+pub(crate) fn endangered<'a>(
+    change: &ChangeSet<'a>,
+    source_map: Option<&SourceMap>,
+) -> Vec<Endangered<'a>> {
+    let sources = Sides {
+        base: Some(change.base_sources),
+        head: source_map,
+    };
     let paths = Sides {
         base: &SyncPath::new(change.base),
         head: &SyncPath::new(change.head),
@@ -73,18 +80,19 @@ pub(crate) fn endangered<'a>(change: &ChangeSet<'a>) -> Vec<Endangered<'a>> {
     let mut found = Vec::new();
     for &member in &paths.head.members {
         let hazards = match paths.base.find(&member.object.identity) {
-            Some(base) => of_edit(Sides { base, head: member }, paths),
+            Some(base) => of_edit(Sides { base, head: member }, paths, sources),
             None => of_addition(member, change, paths.base),
         };
         found.push((member, hazards));
     }
+    found.extend(deletions(change, paths));
     found.extend(permissions::losses(change, paths));
     found.extend(network::denials(change, paths));
 
     let mut endangered = Vec::new();
     for (member, mut hazards) in found {
         // Merging does not apply the manifest, so nothing is certain.
-        if member.is_applied_by_hand {
+        if recovery::is_applied_by_hand(member, paths) {
             hazards.iter_mut().for_each(|hazard| hazard.failure = None);
         }
 
@@ -105,7 +113,11 @@ pub(crate) fn endangered<'a>(change: &ChangeSet<'a>) -> Vec<Endangered<'a>> {
     endangered
 }
 
-fn of_edit(member: Sides<Member<'_>>, paths: Sides<&SyncPath<'_>>) -> Vec<Hazard> {
+fn of_edit(
+    member: Sides<Member<'_>>,
+    paths: Sides<&SyncPath<'_>>,
+    sources: Sides<Option<&SourceMap>>,
+) -> Vec<Hazard> {
     let objects = Sides {
         base: member.base.object,
         head: member.head.object,
@@ -113,12 +125,13 @@ fn of_edit(member: Sides<Member<'_>>, paths: Sides<&SyncPath<'_>>) -> Vec<Hazard
 
     match member.head.role {
         Role::Release => instance::release_hazards(objects, paths),
+        Role::Credentials | Role::Keys => credentials::hazards(objects, member.head.role, sources),
         _ if objects.base.node.same_value(&objects.head.node) => Vec::new(),
-        // A suspended root is not built, so its manifest lacks the patches of its directory.
-        Role::Root if members::is_suspended(objects.base) => Vec::new(),
+        // The manifest of a root that is not built lacks the patches of its directory.
+        Role::Root if member.base.is_unbuilt => Vec::new(),
+        Role::Root if member.head.is_unbuilt && !members::is_suspended(objects.head) => Vec::new(),
         Role::Root | Role::Source | Role::Account | Role::Service => objects::hazards(objects),
         Role::Controller => controller::hazards(objects, paths.head),
-        Role::Credentials | Role::Keys => credentials::hazards(objects, member.head.role),
         Role::Instance => instance::hazards(objects, paths.head),
         // These only have an effect together.
         Role::Permissions | Role::Policy => Vec::new(),
@@ -145,4 +158,37 @@ fn of_addition(member: Member<'_>, change: &ChangeSet<'_>, base: &SyncPath<'_>) 
     } else {
         Vec::new()
     }
+}
+
+/// Returns the Secrets and ServiceAccounts that are deleted while the path still uses them. No
+/// reference is reported as missing for them, because a bootstrap is assumed to create them.
+fn deletions<'a>(
+    change: &ChangeSet<'_>,
+    paths: Sides<&SyncPath<'a>>,
+) -> Vec<(Member<'a>, Vec<Hazard>)> {
+    let mut found = Vec::new();
+    for &member in &paths.base.members {
+        let identity = &member.object.identity;
+        let is_used = match member.role {
+            Role::Credentials | Role::Keys => paths.head.role_of_secret(member.object).is_some(),
+            Role::Account => paths
+                .head
+                .accounts
+                .contains(&(identity.namespace.as_str(), identity.name.as_str())),
+            _ => false,
+        };
+
+        if is_used
+            && paths
+                .base
+                .rendered(identity)
+                .is_some_and(|it| change.is_deleted(it.id))
+        {
+            found.push((
+                member,
+                vec![Hazard::new(message!("is deleted"), Span::NONE)],
+            ));
+        }
+    }
+    found
 }

@@ -25,7 +25,7 @@ pub(super) fn notes(
     paths: Sides<&SyncPath<'_>>,
     is_certain: bool,
 ) -> Vec<EcoString> {
-    if member.is_applied_by_hand {
+    if is_applied_by_hand(member, paths) {
         return vec!["Flux does not apply this manifest, so this change and its revert each need `kubectl apply -f`".into()];
     }
     if let Some(reason) = reason_for_arrival(member, paths.head) {
@@ -34,6 +34,7 @@ pub(super) fn notes(
 
     let object = member.object;
     let keeps_old_pod = member.role == Role::Controller
+        && paths.head.find(&object.identity).is_some()
         && object.node.str_at(&["spec", "strategy", "type"]) != Some("Recreate")
         && replicas(object) != 0;
     let revert = if keeps_old_pod {
@@ -47,6 +48,14 @@ pub(super) fn notes(
         revert.into(),
         eco_format!("to recover, push the revert and {}", remedy(member, paths)),
     ]
+}
+
+/// Whether a member is a root that no build includes.
+pub(super) fn is_applied_by_hand(member: Member<'_>, paths: Sides<&SyncPath<'_>>) -> bool {
+    let identity = &member.object.identity;
+    member.role == Role::Root
+        && paths.base.rendered(identity).is_none()
+        && paths.head.rendered(identity).is_none()
 }
 
 /// Returns why Flux can apply a revert although a member fails.
@@ -107,6 +116,18 @@ fn remedy(member: Member<'_>, paths: Sides<&SyncPath<'_>>) -> EcoString {
             return eco_format!("run `kubectl scale {target} --replicas=1`");
         }
         (Role::Controller, _) => return eco_format!("run `kubectl rollout undo {target}`"),
+        // Its values may be in a ConfigMap, and helm-controller needs source-controller to apply them.
+        (Role::Release, _)
+            if paths
+                .head
+                .unrendered_values(object)
+                .is_some_and(|it| it.get("instance").is_some()) =>
+        {
+            return eco_format!(
+                "undo the edit with `kubectl edit fluxinstance/flux -n {}`",
+                word(paths.head.namespace)
+            );
+        }
         (Role::Policy, None) => return eco_format!("run `kubectl delete {target}`"),
         (Role::Account, _) => {
             return eco_format!(

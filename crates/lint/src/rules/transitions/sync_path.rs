@@ -20,7 +20,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         owner,
         hazards,
         notes,
-    } in endangered(change)
+    } in endangered(change, sink.source_map)
     {
         // The fields of a mapping that is added or removed are all described by its name.
         let mut actions: Vec<Message> = hazards.iter().map(|it| it.action.clone()).collect();
