@@ -364,6 +364,8 @@ pub(crate) fn target(
         .or(version.map(|version| kubeapi::split_api_version(version).0));
     let group = match (stated, listed) {
         (None | Some(""), Some(listed)) => listed.0.group,
+        // source-controller looks a source up by its kind, and ignores `apiVersion`.
+        (_, Some(listed)) if object.group == "source.toolkit.fluxcd.io" => listed.0.group,
         (Some("core"), _) => "",
         (Some(group), _) => group,
         (None, None) => default.map_or("", |default| default.group),
