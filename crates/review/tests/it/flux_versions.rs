@@ -138,7 +138,9 @@ fn old_manifests_do_not_hide_an_upgrade_to_an_open_range() {
             + &sources
             + OLD_TEMPLATE;
         let outcome = plain_review(&repository(&text));
-        for rule in ["FL-G006", "FL-R033"] {
+
+        // The range may select a controller that is newer than the table of flags.
+        for (rule, severity) in [("FL-G006", severity), ("FL-R033", "warning")] {
             let found = findings(&outcome, &[rule]);
             assert!(
                 found.iter().any(|it| it.starts_with(severity)),
@@ -242,6 +244,18 @@ fn arguments_are_checked_against_the_version_of_the_image() {
             "--feature-gates=ObjectLevelWorkloadIdentity=true",
             "",
         ),
+        ("1.9.1", "--default-service-account=a", ""),
+        (
+            "1.9.1",
+            "--default-decryption-service-account=a",
+            "error: without the feature gate",
+        ),
+        (
+            "1.9.1",
+            "--default-decryption-service-account=a, --feature-gates=ObjectLevelWorkloadIdentity=true",
+            "",
+        ),
+        ("1.10.1", "--default-decryption-service-account=a", ""),
         ("1.9.1-fork", "--own-flag", "warning: no flag"),
         (
             "1.10.40",

@@ -13,6 +13,8 @@ const BOOLEANS: [&str; 12] = [
     "1", "t", "T", "true", "TRUE", "True", "0", "f", "F", "false", "FALSE", "False",
 ];
 
+const IDENTITY_GATE: &str = "ObjectLevelWorkloadIdentity";
+
 /// An argument that a controller refuses or ignores.
 pub struct BadArgument<'a> {
     /// The argument that has the name or the value.
@@ -41,6 +43,8 @@ pub enum ArgumentFault {
     NotYet(EcoString),
     /// The value is missing or malformed. Describes the valid ones.
     Invalid(&'static str),
+    /// The flag requires this feature gate, which is off.
+    NeedsGate(&'static str),
     /// The controller uses the default instead of the value. Describes the valid ones.
     IgnoredValue(&'static str),
     /// The argument is neither a flag nor the value of one.
@@ -197,6 +201,10 @@ impl<'a> Parser<'a> {
 
     /// Applies the checks that a controller makes after it has parsed its flags.
     fn value_fault(&self, name: &str, value: &str, has_cache: bool) -> Option<ArgumentFault> {
+        if !value.is_empty() && self.lacks_identity_gate(name) {
+            return Some(ArgumentFault::NeedsGate(IDENTITY_GATE));
+        }
+
         let controller = self.process.controller;
         let is_selector = || LabelSelector::parse(value).is_ok();
         let expected = match name {
@@ -235,6 +243,26 @@ impl<'a> Parser<'a> {
             _ => return None,
         };
         Some(ArgumentFault::Invalid(expected))
+    }
+
+    /// Whether a flag sets a default for object identities although their feature gate is off.
+    fn lacks_identity_gate(&self, name: &str) -> bool {
+        let is_default_identity = match name {
+            "--default-decryption-service-account" | "--default-kubeconfig-service-account" => true,
+            // These two controllers use the flag for impersonation instead.
+            "--default-service-account" => {
+                !matches!(self.process.controller, super::KUSTOMIZE | super::HELM)
+            }
+            _ => false,
+        };
+
+        // Flux 2.10 retires the gate, also in the controllers whose table ends before that.
+        let has_gate = self.interface.kind(IDENTITY_GATE) == Some("gate")
+            && self.interface.coverage != Coverage::NewerMinor;
+        let flags = &self.process.flags;
+        is_default_identity
+            && has_gate
+            && !flags.gate(IDENTITY_GATE).unwrap_or(!flags.is_complete())
     }
 
     /// Reports a flag or gate that the version does not have.

@@ -94,7 +94,7 @@ fn report(
 
 fn symptom(bad: &BadArgument<'_>) -> EcoString {
     let error = match bad.fault {
-        ArgumentFault::Invalid(_) => "CrashLoopBackOff",
+        ArgumentFault::Invalid(_) | ArgumentFault::NeedsGate(_) => "CrashLoopBackOff",
         _ if bad.name.starts_with("--") => "unknown flag",
         _ if bad.name.starts_with('-') => "unknown shorthand flag",
         _ => "unable to load feature gates",
@@ -133,6 +133,10 @@ fn describe(controller: &str, bad: &BadArgument<'_>) -> (Message, EcoString) {
         ArgumentFault::Invalid(expected) => (
             message!("{controller} refuses the value of the {noun} `{name}`"),
             eco_format!("give it {expected}"),
+        ),
+        ArgumentFault::NeedsGate(gate) => (
+            message!("{controller} refuses `{name}` without the feature gate `{gate}`"),
+            eco_format!("add `--feature-gates={gate}=true`"),
         ),
         ArgumentFault::IgnoredValue(expected) => (
             message!("{controller} ignores the value of the {noun} `{name}`"),
