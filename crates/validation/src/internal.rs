@@ -1,9 +1,11 @@
 //! Items for the other fluxlint crates. They are not part of the API, and may change in any release.
 
 pub use schema::internal::{
-    Correction, Dictionary, Names, Site, Witnesses, is_slip, is_typo, nearest,
+    Correction, Dictionary, Names, Site, Witnesses, flux_kinds, is_slip, is_typo, nearest,
 };
-pub use schema::{Availability, FluxRelease, flux_availability};
+pub use schema::{
+    Availability, DEFAULT_FLUX_CONTROLLERS, FluxRelease, flux_availability, flux_controller,
+};
 
 pub use crate::cache::{evict, retained};
 pub use crate::diagnostic::{Conversion, SkippedPolicy, conversion};

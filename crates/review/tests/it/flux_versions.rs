@@ -287,6 +287,13 @@ fn the_operator_refuses_versions_and_fields() {
     for (version, fields, expected) in [
         ("«2.8.x|latest»", "", "error: not a semver range"),
         ("2.«8|7».x", "", "warning: goes back from Flux 2.8 to 2.7"),
+        ("2.6.«4|9»", "", "warning: not a release"),
+        ("2.10.«0|9»", "", ""),
+        (
+            "2.8.x",
+            "sync: {kind: GitRepository, url: 'https://git.example.org/fleet.git', ref: «refs/heads/|»main, path: clusters/main}",
+            "error: not a full Git reference",
+        ),
         ("2.8.«3|2»", "", ""),
         ("2.«8|14».x", "", ""),
         (
@@ -350,4 +357,18 @@ fn an_instance_enables_workload_identity_without_a_patch() {
         );
         assert_finding(&(instance_of("2.8.x", &fields) + scan), "FL-R042", expected);
     }
+}
+
+#[test]
+fn an_upgrade_cannot_skip_the_migration_of_a_storage_version() {
+    let text = instance_of("2.«5|8».x", "");
+    assert_finding(
+        &text,
+        "FL-D005",
+        "warning: the storage version of `OCIRepository`",
+    );
+    review_with(&side(&text, 0), Some("2.8"), None).says("the storage version of OCIRepository");
+
+    // Only the image kinds lose theirs here, and they are not installed.
+    assert_finding(&instance_of("2.«6|9».x", ""), "FL-D005", "");
 }

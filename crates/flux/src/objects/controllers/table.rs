@@ -72,6 +72,13 @@ fn is_same_minor(a: Release, b: Release) -> bool {
     a[..2] == b[..2]
 }
 
+/// Returns the last patch release of a minor release of Flux 2 that is no longer maintained.
+pub(crate) fn final_patch(minor: u32) -> Option<u32> {
+    let pins = &Program::named(super::KUSTOMIZE)?.pins;
+    let last = pins.iter().rfind(|pin| pin.flux[1] == minor)?;
+    (minor + MAINTAINED_RELEASES <= Versions::NEWEST_FLUX.into()).then_some(last.flux[2])
+}
+
 impl Program {
     pub fn all() -> &'static [Program] {
         &PROGRAMS
@@ -155,9 +162,7 @@ impl Program {
             .find(|known| *known >= version);
         let later = later.filter(|known| is_same_minor(*known, version));
 
-        let is_final = self
-            .flux_minor(version)
-            .is_some_and(|minor| minor + MAINTAINED_RELEASES <= Versions::NEWEST_FLUX.into());
+        let is_final = self.flux_minor(version).and_then(final_patch).is_some();
         let coverage = if later.is_some() || (is_final && version[2] == LATEST) {
             Coverage::Complete
         } else if is_same_minor(earlier, version) {

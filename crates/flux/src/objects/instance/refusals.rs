@@ -111,6 +111,30 @@ impl<'a> InstanceSpec<'a> {
         found
     }
 
+    /// Checks `sync.ref`, which becomes the `ref.name` of a GitRepository.
+    pub fn short_reference(self) -> Option<InstanceFault<'a>> {
+        let value = self.get("sync.ref")?;
+        let name = known(value)?;
+        let is_full = name.is_empty() || name == "HEAD" || name.starts_with("refs/");
+        let is_patched = items(self.get("kustomize.patches"))
+            .any(|entry| yaml::to_json(entry).contains("GitRepository"));
+        if is_full
+            || is_patched
+            || self.sync_kind() != Some("GitRepository")
+            || model::internal::has_placeholder(name)
+        {
+            return None;
+        }
+
+        let help = eco_format!("write `refs/heads/{name}` or `refs/tags/{name}`");
+        Some(InstanceFault::new(
+            "sync.ref",
+            value,
+            "is not a full Git reference",
+            help,
+        ))
+    }
+
     fn version_fault(self, installers: &Installers) -> Option<InstanceFault<'a>> {
         let field = "distribution.version";
         let value = self.get(field)?;
@@ -126,13 +150,24 @@ impl<'a> InstanceSpec<'a> {
                 example,
             ));
         };
-        let Some([_, oldest, _]) = matches.first() else {
+        let Some([_, oldest, patch]) = matches.first() else {
             // A pre-release needs an artifact that was built for it.
             return (!range.contains('-')).then(|| InstanceFault {
                 doubt: Some("the release may be newer than fluxlint"),
                 ..InstanceFault::new(field, value, "matches no release of Flux 2", example)
             });
         };
+
+        if crate::support::version_range::is_exact(range)
+            && let Some(last) = controllers::table::final_patch(*oldest)
+            && *patch > last
+        {
+            let help = eco_format!("use `2.{oldest}.{last}`, the last of that series");
+            return Some(InstanceFault {
+                doubt: Some("a vendor's distribution may have it"),
+                ..InstanceFault::new(field, value, "is not a release of Flux", help)
+            });
+        }
 
         let newest = distribution.newest_available(installers.operator())?;
         (*oldest > newest).then(|| {

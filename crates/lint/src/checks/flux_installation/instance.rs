@@ -11,6 +11,7 @@ use crate::message::message;
 use crate::{Evidence, Severity, Sink, phrases};
 
 const BUILD_FAILS: &str = "the operator cannot apply the instance, so Flux stays as it is";
+const NOT_FETCHED: &str = "the cluster's source fetches nothing (\"unable to resolve ref\")";
 const REJECTED: &str = "the API server rejects the FluxInstance";
 
 pub(crate) fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
@@ -20,6 +21,10 @@ pub(crate) fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         faults.extend(base.and_then(|base| downgrade(base, linked, spec)));
         for fault in faults {
             report(object, fault, BUILD_FAILS, sink);
+        }
+
+        if let Some(fault) = spec.short_reference() {
+            report(object, fault, NOT_FETCHED, sink);
         }
 
         // A rendered object with a rendered CRD is validated like any other.

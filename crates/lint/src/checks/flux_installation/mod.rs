@@ -2,6 +2,7 @@
 
 pub(crate) mod arguments;
 pub(crate) mod instance;
+pub(crate) mod storage;
 pub(crate) mod upgrade;
 
 use flux::internal::{Installers, InstanceSpec};
