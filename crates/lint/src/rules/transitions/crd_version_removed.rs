@@ -1,6 +1,9 @@
 //! FL-D005: a change removes a CRD or a version that is still in use.
 
-use crate::{Evidence, FindingSource, Rule, Severity};
+use link::Linked;
+
+use crate::checks::{flux_installation, validation_pass};
+use crate::{Evidence, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-D005",
@@ -9,5 +12,10 @@ pub(crate) const RULE: Rule = Rule {
     evidence: Evidence::Authoritative,
     question: FindingSource::Crd,
     summary: "a change removes a CRD or a version that is still in use",
-    check: crate::checks::validation_pass::report,
+    check,
 };
+
+fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    validation_pass::report(linked, sink);
+    sink.check_change(flux_installation::storage::check);
+}
