@@ -1,10 +1,29 @@
 //! Records what is known and assumed about roots that are applied by hand.
 
-use ecow::eco_format;
+use ecow::{EcoString, eco_format};
 use model::{Assumption, BootstrapFact, Component, FactOrigin, Problem, Provision, State};
-use yaml::Span;
+use yaml::{SourceMap, Span};
 
+use crate::entrypoint::{BootstrapOrigin, Entrypoint};
 use crate::walk::fixpoint::Walk;
+
+/// Returns the manifests of the roots and sources that are applied by hand. They reach a cluster,
+/// although no build reads them.
+pub(super) fn files(entrypoints: &[Entrypoint], source_map: &SourceMap) -> Vec<EcoString> {
+    let mut objects = Vec::new();
+    for Entrypoint { bootstrap, .. } in entrypoints {
+        if bootstrap.origin == BootstrapOrigin::ByHand {
+            objects.push(&bootstrap.kustomization);
+            objects.extend(bootstrap.source.definition.iter().map(|it| &it.object));
+        }
+        objects.extend(bootstrap.other_roots.iter().map(|it| &it.kustomization));
+    }
+
+    objects
+        .into_iter()
+        .filter_map(|object| Some(source_map.location(object.node.span)?.file))
+        .collect()
+}
 
 impl Walk<'_> {
     /// Returns the former name of the root, and a fact for each object of its siblings.

@@ -255,6 +255,7 @@ fn render_workspace(
     let defined = entrypoints.iter().filter(|one| one.has_manifest());
     let mut kept = Vec::from_iter(defined.map(|one| one.path.clone()));
     kept.extend_from_slice(&requested);
+    let root_files = manual_roots::files(&entrypoints, &source_map);
 
     let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) = entrypoints
         .into_par_iter()
@@ -285,7 +286,10 @@ fn render_workspace(
     );
 
     if let (Ok(documents), false) = (workspace.repository(), settings.partial) {
-        let build_inputs: Vec<BuildInputs> = build_inputs.into_iter().flatten().collect();
+        let mut build_inputs: Vec<BuildInputs> = build_inputs.into_iter().flatten().collect();
+        for inputs in &mut build_inputs {
+            root_files.iter().for_each(|file| inputs.add_path(file));
+        }
         unreached::record(&documents, &build_inputs, &mut worlds);
     }
 

@@ -54,6 +54,7 @@ fn an_unlisted_root_applies_with_its_settings_and_companions() {
 
     assert_eq!(keys(&rendered), ["flux-system/east", "flux-system/tools"]);
     assert_eq!(zone(&rendered, "flux-system/east").unwrap(), "east");
+    assert_eq!(rendered.unreached, []);
 }
 
 #[test]
