@@ -5,7 +5,7 @@
 
 use link::Linked;
 use transition::internal::Sides;
-use yaml::Span;
+use yaml::{Node, Span};
 
 use super::members::{Member, Role, SyncPath};
 use super::recovery;
@@ -99,11 +99,16 @@ fn is_in_spec(span: Span, member: Member<'_>) -> bool {
         return false;
     };
 
-    let contains =
-        |outer: Span| outer.file == span.file && outer.start <= span.start && span.end <= outer.end;
-    let mut is_inside = contains(spec.span);
-    spec.each_scalar(&mut |_, value| is_inside |= contains(value.span));
-    is_inside && span != member.object.node.span
+    span != member.object.node.span && contains(spec, span)
+}
+
+/// Whether a location is in a node or in one of its parts, which patches may take from other files.
+fn contains(node: &Node, span: Span) -> bool {
+    let own = node.span;
+    let entries = node.entries().iter().flat_map(|it| [&it.key, &it.value]);
+
+    (own.file == span.file && (own.start..own.end).contains(&span.start))
+        || entries.chain(node.items()).any(|part| contains(part, span))
 }
 
 /// Whether the general finding about an edit explains another finding about `member`.
