@@ -7,6 +7,7 @@ programs:
     migratedBy: [pgautoupgrade, postgres-upgrade, pg_upgrade]
     images: [postgres, postgresql, postgis, pgvector/pgvector, pgvecto-rs, vchord-postgres, timescaledb, timescaledb-ha, pgautoupgrade]
     after: pg
+    unsupported: [{from: "<9.6", to: "9.6"}]
     statedBy: [PG_MAJOR, PG_VERSION]
     directory:
       settings: [-D, PGDATA, POSTGRESQL_DATA_DIR]
@@ -97,7 +98,7 @@ programs:
 
   # elastic/elasticsearch: server/src/main/java/org/elasticsearch/env/NodeMetadata.java
   # elastic/cloud-on-k8s: pkg/controller/elasticsearch/version/supported_versions.go, and `noDowngrades`
-  # https://github.com/elastic/docs-content/pull/2296
+  # https://github.com/elastic/docs-content/pull/2296, and issue 1685 there
   - name: Elasticsearch
     images: [elasticsearch]
     resources: [{kind: elasticsearch.k8s.elastic.co/Elasticsearch, field: [spec.version]}]
@@ -106,8 +107,9 @@ programs:
     backward: false
     backwardInSeries: false
     supported: [{from: "8.18", to: "9.0"}]
+    unsupported: [{from: "8.19", to: "9.0"}]
     directory: {settings: path.data, default: /usr/share/elasticsearch/data}
-    help: upgrade to the last minor release of each major version first (for 9.0, 8.18 is enough)
+    help: upgrade to the last minor release of each major version first (8.18 leads to 9.0, and 8.19 to 9.1 or later)
 
   # opensearch-project/OpenSearch: server/src/main/java/org/opensearch/env/NodeMetadata.java
   - name: OpenSearch

@@ -24,6 +24,8 @@ cannot open the data of the old version:
   - postgres:alpine3.22,PG_MAJOR=17 postgres:alpine3.22,PG_MAJOR=18
   - postgres:17,PG_MAJOR=17 postgres:18,PG_MAJOR=17
   - influxdb:2.7 influxdb:3.1 DOCKER_INFLUXDB_INIT_MODE=upgrade
+  - postgres:9.5.25 postgres:9.6.24
+  - elasticsearch:8.19.1 elasticsearch:9.0.4
   - neo4j:4.4.40 neo4j:5.26.1
   - getmeili/meilisearch:v1.30.0 getmeili/meilisearch:v1.30.1
   - getmeili/meilisearch:v1.10.0 getmeili/meilisearch:v1.11.0
