@@ -105,31 +105,39 @@ fn operator() -> [String; 2] {
 #[test]
 fn finalizers_lose_their_operator() {
     let user = widget("a.io", "", "");
-    for (resource, text) in [
-        (
+    assert_reports(
+        &[
+            removed(&release("a", "")),
             removed(&user),
-            "together with Deployment `default/operator` can hang",
-        ),
-        (
+            operator().concat(),
+        ],
+        &[
+            "info FL-D001",
+            "info FL-D001",
+            "info FL-D004",
+            "info FL-D045",
+            "warning FL-D006",
+        ],
+        &["together with Deployment `default/operator` can hang"],
+    );
+    assert_reports(
+        &[
+            removed(&release("a", "")),
             user.clone(),
-            "leaves Widget `default/one` without a controller",
-        ),
-    ] {
-        assert_reports(
-            &[removed(&release("a", "")), resource, operator().concat()],
-            &[
-                "info FL-D001",
-                "info FL-D001",
-                "info FL-D004",
-                "warning FL-D006",
-            ],
-            &[text],
-        );
-    }
+            operator().concat(),
+        ],
+        &[
+            "info FL-D001",
+            "info FL-D001",
+            "info FL-D004",
+            "warning FL-D006",
+        ],
+        &["leaves Widget `default/one` without a controller"],
+    );
 
     assert_reports(
         &[release("a", ""), removed(&user), operator().concat()],
-        &["info FL-D001"],
+        &["info FL-D001", "info FL-D045"],
         &[],
     );
 }
@@ -212,16 +220,18 @@ fn root_that_prunes_itself_endangers_everything() {
 
 #[test]
 fn databases_and_resources_that_request_storage_hold_data() {
-    for (api_version, kind, spec, severity) in [
-        ("acid.zalan.do/v1", "postgresql", "", "warning"),
-        ("postgresql.cnpg.io/v1", "Database", "", "warning"),
+    let warning: &[&str] = &["warning FL-D001"];
+    let notes: &[&str] = &["info FL-D001", "info FL-D045"];
+    for (api_version, kind, spec, expected) in [
+        ("acid.zalan.do/v1", "postgresql", "", warning),
+        ("postgresql.cnpg.io/v1", "Database", "", warning),
         (
             "a.io/v1",
             "Ledger",
             "nodes: [{storage: {size: 5Gi}}]",
-            "warning",
+            warning,
         ),
-        ("a.io/v1", "Ledger", "storage: {type: memory}", "info"),
+        ("a.io/v1", "Ledger", "storage: {type: memory}", notes),
     ] {
         let resource = object(
             api_version,
@@ -229,11 +239,7 @@ fn databases_and_resources_that_request_storage_hold_data() {
             "one, namespace: default",
             &format!("spec: {{{spec}}}"),
         );
-        assert_reports(
-            &[removed(&resource)],
-            &[&format!("{severity} FL-D001")],
-            &[],
-        );
+        assert_reports(&[removed(&resource)], expected, &[]);
     }
 }
 

@@ -256,12 +256,22 @@ fn crd_is_deleted_with_its_custom_resources() {
     );
     assert_reports(
         &[definition.clone(), removed(&user)],
-        &["info FL-D001", "warning FL-D001", "warning FL-D006"],
+        &[
+            "info FL-D001",
+            "info FL-D045",
+            "warning FL-D001",
+            "warning FL-D006",
+        ],
         &["can hang"],
     );
     assert_reports(
         &[definition, widget("a.io", "", "")],
-        &["error FL-D005", "info FL-D001", "warning FL-D001"],
+        &[
+            "error FL-D005",
+            "info FL-D001",
+            "info FL-D045",
+            "warning FL-D001",
+        ],
         &["still uses it"],
     );
 }
