@@ -128,7 +128,7 @@ fn a_file_for_other_keys_needs_a_look() {
         let files = files.replace("FL-G012: off", "");
         let (_, text) = review(&repository(&[files]), &[]);
         assert!(text.starts_with("check:"), "{text}");
-        assert_has(&text, "it lists `age2` and `other`");
+        assert_has(&text, "it lists age2 and other");
     }
 }
 
