@@ -86,7 +86,7 @@ pub mod internal {
         from_values as processes_of_values,
     };
     pub use crate::objects::installers::Installers;
-    pub use crate::objects::instance::refusals::{InstanceFault, InstanceSpec};
+    pub use crate::objects::installers::refusals::{InstanceFault, InstanceSpec};
     pub use crate::release::chart::{ChartFile, ChartPart, Manual};
     pub use crate::release::compose::effects::{
         Charts, Derived, Layer, LivePair, LiveRelease, LiveReleases, Mixture, Probe, Published,

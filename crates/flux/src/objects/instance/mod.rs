@@ -1,10 +1,8 @@
 //! The Flux Operator's FluxInstance, which installs Flux and creates the bootstrap source and
 //! Kustomization. Based on the operator's public documentation.
 
-mod fields;
 pub(crate) mod flux_version;
 pub(crate) mod patches;
-pub(crate) mod refusals;
 
 use ecow::EcoString;
 use model::{Identity, Object};

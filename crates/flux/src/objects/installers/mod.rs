@@ -1,5 +1,8 @@
 //! The objects that select a release of Flux without naming it: ranges, charts and images.
 
+mod fields;
+pub(crate) mod refusals;
+
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::image::ImageParts;
 use model::Object;

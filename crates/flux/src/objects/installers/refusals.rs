@@ -10,9 +10,9 @@ use model::Versions;
 use schema::{Availability, FluxRelease};
 use yaml::{FileId, Node};
 
-use super::flux_version::Distribution;
+use super::Installers;
 use crate::objects::controllers::{self, CONTROLLERS};
-use crate::objects::installers::Installers;
+use crate::objects::instance::flux_version::Distribution;
 use crate::objects::spec::items;
 
 /// A field of a FluxInstance that the operator or its CRD refuses.
