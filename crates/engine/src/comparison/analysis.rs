@@ -103,7 +103,12 @@ impl Comparison {
             status::classify(findings, &graph, earlier);
 
             if let Some(earlier) = earlier {
-                lint::internal::explain_reverts(findings, earlier.graph.linked(), graph.linked());
+                lint::internal::explain_reverts(
+                    findings,
+                    earlier.graph.linked(),
+                    graph.linked(),
+                    self.head.source_map(),
+                );
             }
         }
     }

@@ -5,7 +5,7 @@
 
 use link::Linked;
 use transition::internal::Sides;
-use yaml::{Node, Span};
+use yaml::{Node, SourceMap, Span};
 
 use super::members::{Member, Role, SyncPath};
 use super::recovery;
@@ -14,7 +14,12 @@ use crate::{Detail, Finding, Severity};
 
 /// Completes the classified findings of one entrypoint, before they are grouped. Where another rule
 /// names the fault in an object, the general finding about its edit becomes a note of that.
-pub fn explain_reverts(findings: &mut Vec<Finding>, base: &Linked<'_>, head: &Linked<'_>) {
+pub fn explain_reverts(
+    findings: &mut Vec<Finding>,
+    base: &Linked<'_>,
+    head: &Linked<'_>,
+    source_map: &SourceMap,
+) {
     if !findings.iter().any(is_new_fault) {
         return;
     }
@@ -25,7 +30,7 @@ pub fn explain_reverts(findings: &mut Vec<Finding>, base: &Linked<'_>, head: &Li
 
     let mut general: Vec<Finding> = findings.extract_if(.., |it| it.rule == SYNC_PATH).collect();
     for finding in findings.iter_mut().filter(|it| is_new_fault(it)) {
-        let Some(member) = subject(finding, paths) else {
+        let Some(member) = subject(finding, paths, source_map) else {
             continue;
         };
 
@@ -66,7 +71,11 @@ fn is_new_fault(finding: &Finding) -> bool {
 }
 
 /// Returns the member that a finding is about, or at whose `spec` it points.
-fn subject<'a>(finding: &Finding, paths: Sides<&SyncPath<'a>>) -> Option<Member<'a>> {
+fn subject<'a>(
+    finding: &Finding,
+    paths: Sides<&SyncPath<'a>>,
+    source_map: &SourceMap,
+) -> Option<Member<'a>> {
     if let Some(identity) = &finding.object {
         if let Some(member) = paths
             .head
@@ -81,13 +90,15 @@ fn subject<'a>(finding: &Finding, paths: Sides<&SyncPath<'a>>) -> Option<Member<
         }
     }
 
+    // An inline patch is parsed as a file of its own.
     let span = finding.span?;
+    let written = source_map.resolve(span).unwrap_or(span);
     paths
         .head
         .members
         .iter()
         .copied()
-        .find(|member| is_in_spec(span, *member))
+        .find(|member| is_in_spec(span, *member) || is_in_spec(written, *member))
 }
 
 fn is_in_spec(span: Span, member: Member<'_>) -> bool {
