@@ -20,6 +20,8 @@ pub struct MarkedValue {
 /// An ImagePolicy with an automation that writes its result.
 #[derive(Clone, Debug)]
 pub struct ImageWriter {
+    /// The index of their entrypoint, among those that were rendered together.
+    pub entrypoint: usize,
     /// The ImagePolicy.
     pub policy: Arc<Object>,
     /// Its ImageRepository, if that is rendered.

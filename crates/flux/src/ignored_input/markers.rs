@@ -71,11 +71,21 @@ pub(super) fn find<'a>(
     for build in builds.iter().filter(|_| !by_file.is_empty()) {
         for file in files(build, source_map) {
             let ignored = by_file.get(&file).into_iter().flatten();
-            found.extend(ignored.map(|ignored| (build, ignored.clone())));
+            found.extend(ignored.map(|ignored| (build, own_writers_first(ignored, build))));
         }
     }
 
     found
+}
+
+/// Copies a marker for a build. Findings name the first writer, which must be the same in a shard.
+fn own_writers_first(marker: &Ignored, build: &Build<'_>) -> Ignored {
+    let mut marker = marker.clone();
+    if let IgnoredReason::Automated(value) = &mut marker.reason {
+        let writers = &mut Arc::make_mut(value).writers;
+        writers.sort_by_key(|writer| writer.entrypoint != build.entrypoint);
+    }
+    marker
 }
 
 /// Reads the scalar in the part of a line that precedes a marker, if anything writes it.

@@ -50,6 +50,7 @@ impl<'a> Writers<'a> {
     ) -> ImageWriter {
         let name = target(policy, "imageRepositoryRef", "ImageRepository");
         ImageWriter {
+            entrypoint: cluster.0,
             policy: policy.clone(),
             repository: self.repositories.get(&(cluster, name)).copied().cloned(),
             automation: automation.clone(),

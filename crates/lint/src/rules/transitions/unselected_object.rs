@@ -7,7 +7,7 @@ use catalog::internal::Selector;
 use ecow::eco_format;
 use link::internal::{self, resource};
 use link::{Deployed, Linked};
-use model::Object;
+use model::{Component, Object, State};
 use rustc_hash::FxHashSet;
 use yaml::Node;
 
@@ -256,8 +256,10 @@ impl<'a> Selectors<'a> {
             return false;
         }
 
+        // A build that fails is no excuse, because it applies nothing.
+        let is_unknown = |it: &Component| matches!(it.state, State::Opaque(_) | State::Partial(..));
         let mut components = self.linked.world.components.iter();
-        if components.any(|it| !it.is_rendered() && !it.key.kind.installs_chart()) {
+        if components.any(|it| is_unknown(it) && !it.key.kind.installs_chart()) {
             return true;
         }
 

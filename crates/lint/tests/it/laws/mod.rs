@@ -304,7 +304,13 @@ impl Change {
 
         let mut lines: Vec<String> = text.lines().map(String::from).collect();
         if let Some(line) = lines.get_mut(line as usize - 1) {
-            *line += &format!(" # fluxlint: ignore {rule} a test");
+            // An image policy marker must be the whole comment of its line.
+            let comment = format!("# fluxlint: ignore {rule} a test");
+            *line = if line.contains("$imagepolicy") {
+                format!("{comment}\n{line}")
+            } else {
+                format!("{line} {comment}")
+            };
         }
         let commented = lines.join("\n") + "\n";
         if parse(&commented).is_some() && parse(&commented) == parse(text) {
