@@ -10,6 +10,7 @@ pub(crate) mod images;
 pub(crate) mod missing_input;
 pub(crate) mod refusals;
 pub(crate) mod removal;
+pub(crate) mod stored_data;
 pub(crate) mod sync_path;
 pub(crate) mod template;
 pub(crate) mod updates;

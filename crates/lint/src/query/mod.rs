@@ -21,7 +21,6 @@ pub(crate) mod rbac;
 pub(crate) mod rejected;
 pub(crate) mod setting;
 pub(crate) mod storage;
-pub(crate) mod stored_data;
 pub(crate) mod syntax;
 pub(crate) mod usage;
 pub(crate) mod values_location;

@@ -8,8 +8,8 @@ use transition::internal::may_hold_data;
 
 use crate::checks::removal::composite::composed_data;
 use crate::checks::removal::external::{Effect, Policies};
+use crate::checks::stored_data::{self, Concern};
 use crate::message::{Message, message};
-use crate::query::stored_data::{self, Concern};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {

@@ -3,8 +3,8 @@
 use link::internal::resource;
 use transition::internal::Sides;
 
+use crate::checks::stored_data::{self, Concern, Conflict};
 use crate::message::message;
-use crate::query::stored_data::{self, Concern, Conflict};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {

@@ -8,10 +8,10 @@ use link::internal::LinkedContainer;
 use transition::internal::{ImageDescription, ImageUpdate, Sides, Updates};
 use yaml::Node;
 
+use crate::checks::stored_data;
 use crate::checks::updates::{containers, kept_mounts};
 use crate::message::message;
 use crate::query::platforms::lacks_platform;
-use crate::query::stored_data;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {

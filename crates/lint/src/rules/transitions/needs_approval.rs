@@ -7,10 +7,10 @@ use rustc_hash::FxHashSet;
 use transition::internal::{EditedFile, may_hold_data};
 
 use crate::checks::removal::data;
+use crate::checks::stored_data::{self, Concern};
 use crate::checks::updates::{self, Update, containers, kept_mounts};
 use crate::message::message;
 use crate::query::connections::{self, ConnectionChange, Shift};
-use crate::query::stored_data::{self, Concern};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
