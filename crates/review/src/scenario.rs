@@ -60,7 +60,9 @@ pub(crate) fn evaluate_all(
     let (mut records, mut deferred) = (Vec::new(), Vec::new());
     for draft in drafts {
         match draft.condition {
-            Some(condition) => deferred.push(DeferredRecord::new(draft.record, condition)),
+            Some(condition) => {
+                deferred.push(DeferredRecord::new(draft.record, condition).at(records.len()))
+            }
             None => records.push(draft.record),
         }
     }
