@@ -334,7 +334,7 @@ fn a_shard_leaves_a_file_to_the_shard_that_reads_it() {
 
 #[test]
 fn other_content_for_the_clusters_own_source_is_not_proven() {
-    let gap = "not proven: cannot check GitRepository/flux-system/flux-system";
+    let gap = "not proven: cannot check GitRepository/flux-system/flux-system; 1 new warning";
     for (old, new, phrase) in [
         ("branch: main", "branch: next", "at next instead of main"),
         ("branch: main", "tag: v1.0.0", "at v1.0.0 instead of main"),
