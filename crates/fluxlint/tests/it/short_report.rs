@@ -102,6 +102,8 @@ fn timing_advice_is_one_line_unless_it_is_requested() {
 #[test]
 fn a_base_leaves_one_line_for_existing_findings_and_shows_new_assumptions() {
     let repo = repository(&config_map("lost"));
+    // The change gives the root new credentials, whose warning is not the subject here.
+    repo.write(".fluxlint.yaml", "rules: {FL-D044: off}\n");
     repo.commit();
     // An exact provider, because a new need that only a guess satisfies is a warning.
     repo.write(
