@@ -1,7 +1,6 @@
 //! Runs the examples of the rule pages and of `tests/cases`.
 //!
-//! `FLUXLINT_BLESS=1` rewrites the `expect` blocks that do not match, and
-//! `FLUXLINT_RULES=FL-G001,FL-G002` runs only the examples of those rules.
+//! `FLUXLINT_BLESS=1` rewrites the `expect` blocks that do not match.
 
 use lint::{Finding, FindingSource, Severity};
 use yaml::{SourceMap, Span};
@@ -12,15 +11,9 @@ use crate::{fixes, fixture};
 #[test]
 fn examples_produce_the_expected_findings() {
     let bless = std::env::var_os("FLUXLINT_BLESS").is_some();
-    let selected = std::env::var("FLUXLINT_RULES").ok();
 
     let mut failures = Vec::new();
     for document in documents() {
-        if let Some(selected) = &selected
-            && !selected.split(',').any(|rule| rule == document.rule)
-        {
-            continue;
-        }
         if document.rule == "FL-V007" && testkit::program("kyverno").is_none() {
             continue;
         }

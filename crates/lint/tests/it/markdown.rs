@@ -60,8 +60,17 @@ pub fn documents() -> Vec<Document> {
             }
         }
     }
+
+    if let Some(selected) = selected_rules() {
+        documents.retain(|document| selected.split(',').any(|rule| rule == document.rule));
+    }
     documents.sort_by(|a, b| a.path.cmp(&b.path));
     documents
+}
+
+/// Returns the rules to which `FLUXLINT_RULES=FL-G001,FL-G002` limits the examples and the laws.
+pub fn selected_rules() -> Option<String> {
+    std::env::var("FLUXLINT_RULES").ok()
 }
 
 fn read(path: PathBuf, is_page: bool) -> Document {

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use testkit::{Random, TempRepo};
 
 use crate::fixture::{self, Files};
-use crate::markdown::documents;
+use crate::markdown::{documents, selected_rules};
 
 /// Selects the variant in which each example is tried.
 const SEED: u64 = 1;
@@ -49,7 +49,11 @@ fn for_each_change(check: fn(Change, &mut Random) -> Result<(), String>) {
             }));
         }
     }
-    assert!(changes.len() > 100, "only {} examples", changes.len());
+    assert!(
+        changes.len() > 100 || selected_rules().is_some(),
+        "only {} examples",
+        changes.len()
+    );
 
     let mut failures = Vec::new();
     for change in changes {
