@@ -60,9 +60,7 @@ pub(crate) fn evaluate_all(
     let (mut records, mut deferred) = (Vec::new(), Vec::new());
     for draft in drafts {
         match draft.condition {
-            Some(condition) => {
-                deferred.push(DeferredRecord::new(draft.record, condition).at(records.len()))
-            }
+            Some(condition) => deferred.push(DeferredRecord::new(draft.record, condition)),
             None => records.push(draft.record),
         }
     }

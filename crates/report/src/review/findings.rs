@@ -93,10 +93,11 @@ enum Cause {
 /// Returns one finding for each line and rule. Lost data also takes the line's other warnings about
 /// the transition, because they describe the same deletion.
 pub(super) fn combine(mut all: Vec<Item>) -> Vec<Item> {
-    // Lost data keeps its order, which starts with the largest volume.
+    // Lost data keeps its order, which starts with the largest volume. The rule decides between
+    // findings of one line, because shards supply them in another order than a single run.
     all.sort_by_cached_key(|item| {
-        let location = (!item.loses_data()).then(|| item.location.clone());
-        (item.severity, location)
+        let position = (!item.loses_data()).then(|| (item.location.clone(), item.rule.clone()));
+        (item.severity, position)
     });
 
     let losses = all.iter().filter(|item| item.loses_data());

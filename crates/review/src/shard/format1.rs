@@ -92,7 +92,6 @@ pub(super) fn migrate(report: Report<Shard>) -> Report<StoredShard> {
     let mut deferred = Vec::new();
     for (claim, subjects, part) in old.deferred {
         deferred.extend(records(part).into_iter().map(|record| DeferredRecord {
-            position: None,
             claim: claim.clone(),
             subjects: subjects.clone(),
             record,

@@ -53,9 +53,6 @@ pub(crate) struct DeferredRecord {
     claim: String,
     subjects: Vec<String>,
     record: Record,
-    /// The number of ordinary records of its shard that precede it. Without one, all do.
-    #[serde(default)]
-    position: Option<usize>,
 }
 
 impl DeferredRecord {
@@ -64,13 +61,7 @@ impl DeferredRecord {
             claim: condition.claim,
             subjects: condition.subjects,
             record,
-            position: None,
         }
-    }
-
-    pub fn at(mut self, position: usize) -> Self {
-        self.position = Some(position);
-        self
     }
 }
 
@@ -166,17 +157,10 @@ pub fn merge(
     let shards: Vec<&StoredShard> = reports.iter().map(|report| &report.shard).collect();
     let first = &reports[0];
 
-    // A confirmed record returns to its position, so that the order is that of a single run.
-    let mut records: Vec<Record> = Vec::new();
-    for own in &shards {
-        let (start, count) = (records.len(), own.records.len());
-        records.extend(own.records.iter().cloned());
-
-        for deferred in own.deferred.iter().rev() {
-            if shards.iter().all(|shard| shard.confirms(deferred)) {
-                let position = deferred.position.unwrap_or(count).min(count);
-                records.insert(start + position, deferred.record.clone());
-            }
+    let mut records: Vec<Record> = shards.iter().flat_map(|it| it.records.clone()).collect();
+    for deferred in shards.iter().flat_map(|shard| &shard.deferred) {
+        if shards.iter().all(|shard| shard.confirms(deferred)) {
+            records.push(deferred.record.clone());
         }
     }
 
