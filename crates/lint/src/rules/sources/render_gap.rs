@@ -139,8 +139,11 @@ struct Unknown {
 fn unknown(objects: &[Arc<Object>]) -> Unknown {
     let mut number = 0;
     let mut first = Span::NONE;
-    let mut stack: Vec<&Node> = objects.iter().map(|object| object.node.as_ref()).collect();
-    stack.reverse();
+
+    // The location must not depend on the order of the objects.
+    let mut sorted = Vec::from_iter(objects);
+    sorted.sort_by(|a, b| b.identity.cmp(&a.identity));
+    let mut stack: Vec<&Node> = sorted.iter().map(|object| object.node.as_ref()).collect();
 
     while let Some(node) = stack.pop() {
         match &node.value {
