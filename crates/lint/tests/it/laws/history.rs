@@ -122,6 +122,22 @@ impl Change {
         self.head.contains_key("cluster.yaml")
     }
 
+    /// Whether a file has Flux objects that the root does not list. Edits to it wait for nothing.
+    fn is_applied_by_hand(&self, path: &str) -> bool {
+        let (directory, name) = path.rsplit_once('/').unwrap_or_default();
+        let is_unlisted = |files: &Files| {
+            let list = files.get("clusters/main/kustomization.yaml");
+            let has_flux = files
+                .get(path)
+                .is_some_and(|text| text.contains("toolkit.fluxcd.io"));
+            has_flux && list.is_some_and(|list| !list.contains(name))
+        };
+        directory == MAIN
+            && name != "kustomization.yaml"
+            && is_unlisted(&self.base)
+            && is_unlisted(&self.head)
+    }
+
     /// Returns the same change, with a text as [`EXTRA`] in both revisions.
     fn with(&self, extra: &str) -> Change {
         Change {
@@ -136,7 +152,8 @@ impl Change {
     fn stop_of_root(&mut self, random: &mut Random) -> Option<&'static str> {
         let paths = self.base.keys().chain(self.head.keys());
         let mut changed = paths.filter(|path| self.base.get(*path) != self.head.get(*path));
-        if self.has_cluster_file() || !changed.all(|path| path.starts_with(MAIN)) {
+        let waits = |path: &String| path.starts_with(MAIN) && !self.is_applied_by_hand(path);
+        if self.has_cluster_file() || !changed.all(waits) {
             return None;
         }
         self.configure(&|config| config["entrypoints"] = json!([MAIN]));
