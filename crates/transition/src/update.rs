@@ -33,6 +33,8 @@ pub struct ChartUpdate {
     pub release: ComponentId,
     /// The chart's name.
     pub name: EcoString,
+    /// Whether it is a dependency of the release's chart.
+    pub is_subchart: bool,
     /// The old and the new version.
     pub versions: [EcoString; 2],
     /// The statements about the versions that are crossed.

@@ -50,6 +50,7 @@ fn of_release(
             release,
             name: new.name.clone(),
             versions: [old.version.clone(), new.version.clone()],
+            is_subchart: false,
             notes: notes_between(&old, &new, |range| in_between(&head, mirrors, range)),
             defaults: head.changed_defaults(&base).unwrap_or_default(),
         });
@@ -88,6 +89,7 @@ fn add_subcharts(
                 release,
                 name: new.name.clone(),
                 versions: [old.version.clone(), new.version.clone()],
+                is_subchart: true,
                 // Flux does not contact the repository of a packaged subchart, so neither does this.
                 notes: notes_between(old, new, |_| Vec::new()),
                 defaults: Vec::new(),

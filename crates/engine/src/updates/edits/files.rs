@@ -2,7 +2,7 @@
 
 use ecow::{EcoString, eco_format};
 use model::{Identity, Object};
-use transition::internal::{OtherEdit, Sides};
+use transition::internal::{ChartUpdate, OtherEdit, Sides};
 use vfs::Tree;
 use yaml::{FileId, Node, Span};
 
@@ -111,6 +111,16 @@ pub(super) fn edits(comparison: &Comparison, trees: Sides<&Tree>, path: &str) ->
 fn text_of(tree: &Tree, path: &str) -> Option<String> {
     let bytes = tree.read(path).ok()?;
     Some(config::decode_text(&bytes).ok()?.into_owned())
+}
+
+/// Whether a directory has the new version of a chart.
+pub(super) fn is_chart_of(chart: &ChartUpdate, tree: &Tree, directory: &str) -> bool {
+    let text = text_of(tree, &format!("{directory}/Chart.yaml")).unwrap_or_default();
+    let documents = yaml::parse(&text, FileId::NONE, &yaml::Limits::MANIFEST).unwrap_or_default();
+
+    let [_, version] = &chart.versions;
+    let field = |key| documents.first()?.get(key)?.text();
+    field("name") == Some(&chart.name) && field("version") == Some(version)
 }
 
 /// Returns the ID under which findings can point into the head's version of a file.

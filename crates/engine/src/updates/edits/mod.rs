@@ -15,7 +15,8 @@ use catalog::internal::version_numbers;
 use ecow::EcoString;
 use model::{ComponentId, Identity};
 use transition::Compared;
-use transition::internal::{EditedFile, Sides, Updates, VersionUpdate};
+use transition::internal::{ChartUpdate, EditedFile, Sides, Updates, VersionUpdate};
+use vfs::Tree;
 
 use self::files::Edit;
 use self::known::KnownSteps;
@@ -59,7 +60,9 @@ impl<'a> ChangedFiles<'a> {
 
             // A new version of a chart in Git brings its files, as an archive would. The versions
             // in them still count, because Renovate raises a chart's patch number for any update.
-            let is_in_new_chart = updates.charts.iter().any(|it| it.release == component);
+            let mut charts = updates.charts.iter();
+            let is_in_new_chart =
+                charts.any(|it| it.release == component && brings(it, trees.head, path));
             if is_in_new_chart && DESCRIPTIVE_FILES.iter().any(|end| path.ends_with(end)) {
                 continue;
             }
@@ -120,6 +123,24 @@ fn reader(
         .and_then(|pair| pair.head);
     let root = compared.head.iter().next().map(|(id, _)| id);
     successor.or(root)
+}
+
+/// Whether a file that a release reads is a part of the update of its chart or of a subchart.
+fn brings(chart: &ChartUpdate, tree: &Tree, path: &str) -> bool {
+    if !chart.is_subchart {
+        return true;
+    }
+
+    // `helm dependency update` writes these files into the parent.
+    let file = path.rsplit('/').next().unwrap_or(path);
+    let is_archive = |version: &EcoString| file == format!("{}-{version}.tgz", chart.name);
+    if matches!(file, "Chart.lock" | "requirements.lock") || chart.versions.iter().any(is_archive) {
+        return true;
+    }
+
+    // A subchart's directory can have any name, and with `file://` any location.
+    let mut directories = path.match_indices('/').map(|(end, _)| &path[..end]);
+    directories.any(|directory| files::is_chart_of(chart, tree, directory))
 }
 
 /// Whether the values of an object can reach other objects.

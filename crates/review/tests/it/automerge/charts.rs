@@ -95,3 +95,22 @@ fn a_new_version_explains_only_the_files_that_its_release_reads() {
     let files = config_map("a", "mode: «a|b»") + &local_release("«1.0.0|1.0.1»") + unused;
     assert_held(&files, "is not a version update");
 }
+
+#[test]
+fn a_new_subchart_explains_only_its_own_files() {
+    let release = local_release("1.0.0")
+        .replace("./chart,", "./chart, reconcileStrategy: Revision,")
+        + "=== chart/charts/cache/Chart.yaml\n{apiVersion: v2, name: cache, version: «1.4.0|1.4.1»}\n"
+        + "=== chart/charts/cache/templates/all.yaml\n"
+        + &config_map("cache", "mode: «a|b»")
+        + "=== chart/charts/queue/Chart.yaml\n{apiVersion: v2, name: queue, version: 1.4.1}\n";
+    assert_passes(&release);
+
+    for path in [
+        "chart/templates/a.yaml",
+        "chart/charts/queue/templates/a.yaml",
+    ] {
+        let files = format!("{release}=== {path}\n{}", config_map("a", "mode: «a|b»"));
+        assert_held(&files, "is not a version update").says(path);
+    }
+}
