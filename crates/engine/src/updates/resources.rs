@@ -42,7 +42,9 @@ pub(super) fn versions(compared: Compared<'_>, updates: &Updates) -> Vec<Version
             // A version inside a longer text, such as a link to a runbook, selects nothing.
             if let Some(value) = difference.values.head
                 && let Some(version) = versions::read(difference).versions.pop()
-                && value.text() == Some(&version.versions[1])
+                && value
+                    .text()
+                    .is_some_and(|text| version.versions[1].starts_with(text.as_str()))
                 && !(is_intermediate && known.explains(&version.versions, None))
             {
                 found.push(VersionUpdate {

@@ -91,7 +91,7 @@ impl Update {
             evidence: Vec::new(),
             changes: Vec::new(),
             unchecked: None,
-            caution: None,
+            caution: keeps_pin(from, to).then_some("keeps the digest or commit of the old version"),
             span: version.span,
             object: version.object,
         }
@@ -146,6 +146,12 @@ pub fn list(compared: Compared<'_>) -> Vec<Update> {
     let versions = all.versions.iter().map(Update::of_version);
     let images = all.images.iter().map(|image| Update::of_image(image, all));
     charts.chain(versions).chain(images).collect()
+}
+
+/// Whether two versions of the form `TAG@PIN` differ only in the tag, which the pin overrides.
+fn keeps_pin(from: &str, to: &str) -> bool {
+    let [old, new] = [from, to].map(|version| version.split_once('@').map(|(_, pin)| pin));
+    old.is_some() && old == new && from != to
 }
 
 fn keeps_digest(ImageUpdate { old, new, .. }: &ImageUpdate) -> bool {

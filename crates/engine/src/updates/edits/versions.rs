@@ -83,25 +83,36 @@ fn owner<'a>(difference: &Difference<'a>) -> Option<&'a str> {
 
 /// Returns `TAG@DIGEST` for a digest or commit that has a field of its own beside the tag.
 fn pinned_tags(difference: &Difference<'_>) -> Option<[EcoString; 2]> {
-    if !matches!(difference.keys().next()?, "digest" | "sha" | "commit") {
-        return None;
-    }
+    const TAGS: [&str; 3] = ["tag", "newTag", "version"];
+    const PINS: [&str; 3] = ["digest", "sha", "commit"];
 
-    let pins = difference.values.map(scalar_text);
+    let key = difference.keys().next()?;
+    let edited = difference.values.map(scalar_text);
+    let beside = |keys: [&str; 3]| {
+        difference
+            .parents
+            .map(|parent| keys.iter().find_map(|key| scalar_text(parent.get(key))))
+    };
+
+    // If both change, the edit to the pin reports the pair.
+    let pins = beside(PINS);
+    let (tags, pins) = if PINS.contains(&key) {
+        (beside(TAGS), edited)
+    } else if TAGS.contains(&key) && pins.base == pins.head {
+        whole_versions(difference, key)?;
+        (edited, pins)
+    } else {
+        return None;
+    };
     if !is_hash(pins.head?.trim_start_matches("sha256:")) {
         return None;
     }
 
-    let pinned = |parent: &Node, pin: Option<&str>| {
-        let mut keys = ["tag", "newTag", "version"].into_iter();
-        let tag = keys.find_map(|key| scalar_text(parent.get(key)));
-        match (tag, pin) {
-            (Some(tag), Some(pin)) => eco_format!("{tag}@{pin}"),
-            _ => tag.or(pin).unwrap_or_default().into(),
-        }
+    let pinned = |tag: Option<&str>, pin: Option<&str>| match (tag, pin) {
+        (Some(tag), Some(pin)) => eco_format!("{tag}@{pin}"),
+        _ => tag.or(pin).unwrap_or_default().into(),
     };
-    let Sides { base, head } = difference.parents;
-    Some([pinned(base, pins.base), pinned(head, pins.head)])
+    Some([pinned(tags.base, pins.base), pinned(tags.head, pins.head)])
 }
 
 /// Returns both values of a field that holds nothing but a version, a range or a tag.

@@ -170,3 +170,23 @@ fn a_new_version_of_flux_brings_its_manifests() {
         NO_UPDATE,
     );
 }
+
+#[test]
+fn a_new_tag_needs_a_new_pin() {
+    let source = "apiVersion: source.toolkit.fluxcd.io/v1\nkind: OCIRepository\n\
+        metadata: {name: a, namespace: default}\n\
+        spec: {interval: 1h, url: 'oci://registry.example.org/a', \
+        ref: {tag: «1.4.0|1.4.1», digest: 'sha256:PIN'}}\n";
+    let (old, new) = ("a1".repeat(32), "b2".repeat(32));
+
+    for manifest in [
+        source.into(),
+        widget("plugin: {version: «1.4.0|1.4.1», commit: PIN}"),
+        variable("TOOL", "«1.4.0|1.4.1»@sha256:PIN"),
+    ] {
+        // The gate must not depend on the rule about overridden fields.
+        let files = manifest + &config(&format!("{WIDGETS}, rules: {{default: none}}"));
+        assert_held(&files.replace("PIN", &old), "keeps the digest or commit");
+        assert_passes(&files.replace("PIN", &format!("«{old}|{new}»")));
+    }
+}
