@@ -68,7 +68,9 @@ fn is_setting(difference: &Difference<'_>) -> bool {
     match difference.path.as_slice() {
         // The effect of Helm values and of variables shows in the rendered objects.
         [Step::Key("spec"), Step::Key("values" | "postBuild"), ..] => false,
-        [Step::Key("spec"), ..] => !difference.keys().any(is_descriptive),
+        [Step::Key("spec"), ..] => {
+            !difference.keys().any(is_descriptive) && !versions::is_prose(difference)
+        }
         _ => false,
     }
 }

@@ -21,6 +21,8 @@ pub(super) struct Edit {
     pub has_other_edits: bool,
     /// Whether the value may be secret, so that none of its parts may be shown.
     pub is_secret: bool,
+    /// Whether the value can only mention versions, as a link to a runbook does.
+    pub is_prose: bool,
     /// The old and the new value, if both are scalars.
     pub texts: Option<[EcoString; 2]>,
     /// The object that its document describes, as written.
@@ -35,6 +37,7 @@ impl Edit {
             versions: Vec::new(),
             has_other_edits: true,
             is_secret: false,
+            is_prose: false,
             texts: None,
             manifest: None,
             described: OtherEdit {
@@ -230,6 +233,7 @@ fn of_value(comparison: &Comparison, difference: &Difference<'_>) -> Edit {
         versions: reading.versions,
         has_other_edits: reading.has_other_edits,
         is_secret,
+        is_prose: versions::is_prose(difference),
         texts: texts.map(|texts| texts.into_array().map(EcoString::from)),
         manifest: None,
         described: OtherEdit {

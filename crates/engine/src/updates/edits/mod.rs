@@ -76,10 +76,11 @@ impl<'a> ChangedFiles<'a> {
 
                 let mut versions = further_versions(edit, manifest, &known);
                 let hides_version = edit.is_secret && !versions.is_empty();
-                if hides_version || edit.has_other_edits && !is_in_new_chart {
+                let mentions_version = edit.is_prose && !versions.is_empty();
+                if hides_version || (edit.has_other_edits || mentions_version) && !is_in_new_chart {
                     unexplained.push(edit.described.clone());
                 }
-                if hides_version {
+                if hides_version || mentions_version {
                     versions.clear();
                 }
 

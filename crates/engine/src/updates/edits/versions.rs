@@ -31,6 +31,22 @@ pub(crate) struct Reading {
     pub has_other_edits: bool,
 }
 
+/// Whether the name of a value marks it as a date or as text for people, which selects no version.
+/// The address of a link does not show that: some projects serve manifests from their manual.
+pub(crate) fn is_prose(difference: &Difference<'_>) -> bool {
+    const ENDINGS: &[&str] = &["description", "docs", "documentation", "runbook", "summary"];
+
+    let label = label(difference);
+    let name = label.to_ascii_lowercase();
+    let is_date = label.ends_with("Date") || name.rsplit(['_', '-', '/']).next() == Some("date");
+
+    let subject = name
+        .trim_end_matches("url")
+        .trim_end_matches("link")
+        .trim_end_matches(['_', '-']);
+    is_date || ENDINGS.iter().any(|ending| subject.ends_with(ending))
+}
+
 /// Reads the edit to one value of a document.
 pub(crate) fn read(difference: &Difference<'_>) -> Reading {
     let mut reading = Reading::default();
@@ -136,6 +152,7 @@ fn is_version_key(key: &str) -> bool {
     let ends_with = |endings: &[&str]| endings.iter().any(|ending| key.ends_with(ending));
     ends_with(&["version", "tag", "semver", "major"])
         && !ends_with(&["apiversion", "conversion", "schemaversion"])
+        && !(key.contains("vlan") && key.ends_with("tag"))
 }
 
 fn is_integer(text: &str) -> bool {
@@ -270,9 +287,22 @@ fn is_evident(word: &str) -> bool {
         let numbers = run.split('.').filter(|part| has_digit(part)).count();
         let required = if run.starts_with('v') { 2 } else { 3 };
         let is_address = run.parse::<Ipv4Addr>().is_ok() || run.starts_with("192.168.");
-        (required..=4).contains(&numbers) && !is_address
+        (required..=4).contains(&numbers) && !is_address && !is_date(run)
     };
     word.contains(DIGEST) || runs.into_iter().any(is_version)
+}
+
+/// Whether dotted numbers are a day, a month and a year. A calendar version starts with the year.
+fn is_date(numbers: &str) -> bool {
+    let parts = Vec::from_iter(
+        numbers
+            .split('.')
+            .map(|part| (part.len(), part.parse::<u16>())),
+    );
+    matches!(
+        parts[..],
+        [(2, Ok(1..=31)), (2, Ok(1..=12)), (4, Ok(2000..2100))]
+    )
 }
 
 const DIGEST: &str = "@sha256:";

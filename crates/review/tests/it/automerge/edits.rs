@@ -190,3 +190,31 @@ fn a_new_tag_needs_a_new_pin() {
         assert_passes(&files.replace("PIN", &format!("«{old}|{new}»")));
     }
 }
+
+#[test]
+fn a_date_a_vlan_and_a_link_to_a_manual_are_no_versions() {
+    let settings = config(&format!("{WIDGETS}, updates: {{automerge: true}}"));
+    let link = "https://example.org/«v1.4|v2.0»/start";
+
+    for manifest in [
+        widget("vlanTag: «10|20»"),
+        variable("VLAN_TAG", "«10|20»"),
+        config_map("a", "network.conf: 'vlanTag = «10|20»'"),
+        variable("BANNER", "Closed until «24.12.2026|02.01.2027»"),
+        widget("endDate: «2026.12.24|2027.01.02»"),
+        config_map("a", &format!("runbook_url: '{link}'")),
+        widget(&format!("description: 'See {link}'")),
+    ] {
+        let files = manifest + &settings;
+        plain_review(&repository(&files)).assert(Verdict::Safe, false);
+        assert_held(&files, NO_UPDATE);
+    }
+
+    for manifest in [
+        variable("UPDATE", "«2026.12.24|2027.01.02»"),
+        variable("DOCS_VERSION", "«1.4|2.0»"),
+        variable("PLUGIN_URL", link),
+    ] {
+        plain_review(&repository(&(manifest + &settings))).assert(Verdict::Check, true);
+    }
+}
