@@ -41,7 +41,7 @@ def description_path(repository: str, version: str) -> Path:
 
 def describe_images(review: Json, directory: Path) -> None:
     for update in review.get("updates", []):
-        versions = [update["from"], update["to"]] if update["kind"] == "image" else []
+        versions = [update.get("from"), update["to"]] if update["kind"] == "image" else []
         for version in versions:
             path = (directory / description_path(update["name"], version or "")).resolve()
             if path.is_relative_to(directory.resolve()):
@@ -66,11 +66,12 @@ def classify(reviewer: Reviewer, row: Row) -> tuple[str, str] | None:
     if review["verdict"] == "safe" and not review["changes"]:
         return None
 
-    describe_images(review, reviewer.scratch / "images")
-    review = review_with(reviewer, row, [PROPOSED_RULE])
+    if any(update.get("notChecked") for update in review.get("updates", [])):
+        describe_images(review, reviewer.scratch / "images")
+        review = review_with(reviewer, row, [PROPOSED_RULE])
     if review["verdict"] == "safe":
         return PASSES, review["summary"]
-    if any(update["size"] in ("major", "downgrade") for update in review.get("updates", [])):
+    if any(update.get("size") in ("major", "downgrade") for update in review.get("updates", [])):
         return LARGE, review["summary"]
 
     lenient = review_with(reviewer, row, [{"allow": PROPOSED_RULE["allow"]}])

@@ -29,7 +29,7 @@ import sys
 import tempfile
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import asdict
 from pathlib import Path
 
@@ -39,6 +39,9 @@ from renovate_sites import Site, extract, find_sites, other_versions
 
 CHARTS = (SHARED / "corpus/mirror").resolve()
 PROPOSED_RULES = {"updates": {"rules": [{"hold": ["minor-zero", "minor-skip"], "allow": ["build"]}]}}
+
+# A major version that no repository has.
+FIRST_MARKER = 7310000
 
 
 class Corpus:
@@ -76,37 +79,56 @@ class Corpus:
         finally:
             file.write_bytes(original)
 
-    def run(self, site: Site, config: Json, *args: str) -> subprocess.CompletedProcess[str]:
+    def run(self, repository: str, config: Json, *args: str) -> subprocess.CompletedProcess[str]:
         file = self.work / "config.yaml"
         file.write_text(json.dumps(config))
         command = [fluxlint_binary(), *args, "--offline", f"--config={file}", f"--cache-dir={self.work / 'cache'}"]
         return subprocess.run(
             command,
-            cwd=self.trees / site.repository,
+            cwd=self.trees / repository,
             capture_output=True,
             text=True,
             timeout=REVIEW_TIMEOUT_SECONDS,
             check=False,
         )
 
-    def render(self, site: Site, entrypoint: str) -> str:
-        return self.run(site, mirrors(CHARTS), "render", f"--entrypoint={entrypoint}").stdout
+    def render(self, repository: str, entrypoint: str, config: Json, edits: dict[Site, str]) -> str:
+        with ExitStack() as stack:
+            # An edit moves the text after it.
+            for site in sorted(edits, key=lambda site: -site.offset):
+                stack.enter_context(self.edited(site, edits[site]))
+            return self.run(repository, config, "render", f"--entrypoint={entrypoint}").stdout
 
-    def reached_entrypoint(self, site: Site) -> str | None:
-        """Returns an entrypoint whose objects depend on a version. Those with a similar path are tried first."""
-        entrypoints: list[str] = self.repositories[site.repository]["entrypoints"]
-        for entrypoint in sorted(entrypoints, key=lambda path: -len(set(path.split("/")) & set(site.file.split("/")))):
-            key = (site.repository, entrypoint)
-            if key not in self.unedited:
-                self.unedited[key] = self.render(site, entrypoint)
-                if self.render(site, entrypoint) != self.unedited[key]:
-                    sys.exit(f"error: {entrypoint} of {site.repository} renders differently each time")
+    def shown(self, sites: list[Site], entrypoint: str) -> list[Site]:
+        """Returns the sites whose version is in the objects. One render without charts decides that for all."""
+        markers = {site: f"{FIRST_MARKER + index}.0.0" for index, site in enumerate(sites)}
+        output = self.render(sites[0].repository, entrypoint, {}, markers)
+        return [site for site in sites if markers[site] in output]
 
-            with self.edited(site, other_versions(site.version)["major"]):
-                if self.render(site, entrypoint) != self.unedited[key]:
-                    return entrypoint
+    def effective(self, sites: list[Site], entrypoint: str) -> list[Site]:
+        """Returns the sites whose version changes the objects in any way, as that of a remote base does."""
+        key = (sites[0].repository, entrypoint)
+        if key not in self.unedited:
+            self.unedited[key] = self.render(*key, mirrors(CHARTS), {})
 
-        return None
+        edits = {site: other_versions(site.version)["major"] for site in sites}
+        if self.render(*key, mirrors(CHARTS), edits) == self.unedited[key]:
+            return []
+        if len(sites) > 1:
+            return self.effective(sites[::2], entrypoint) + self.effective(sites[1::2], entrypoint)
+
+        if self.render(*key, mirrors(CHARTS), {}) != self.unedited[key]:
+            sys.exit(f"error: {entrypoint} of {sites[0].repository} renders differently each time")
+        return sites
+
+    def reached_entrypoints(self, sites: list[Site]) -> dict[Site, str]:
+        """Returns an entrypoint for each site on whose version some objects depend."""
+        found: dict[Site, str] = {}
+        for name, row in self.repositories.items():
+            for search, entrypoint in itertools.product((self.shown, self.effective), row["entrypoints"]):
+                if remaining := [site for site in sites if site.repository == name and site not in found]:
+                    found.update(dict.fromkeys(search(remaining, entrypoint), entrypoint))
+        return found
 
 
 def mirrors(*paths: Path) -> Json:
@@ -121,14 +143,20 @@ def draw_sample(corpus: Corpus, seed: int, count: int) -> None:
     sites = find_sites(corpus.trees, json.loads(extraction.read_text()))
     random.Random(seed).shuffle(sites)
 
+    # Each batch renders the whole corpus, so the first should usually suffice.
+    batch_size = 2 * count
     drawn: Counter[str] = Counter()
     with (corpus.work / "sample.jsonl").open("w") as sample:
-        for site in sites:
+        for index, site in enumerate(sites):
             if drawn["kept"] == count:
                 break
+            if index % batch_size == 0:
+                batch = sites[index : index + batch_size]
+                reached = corpus.reached_entrypoints([it for it in batch if other_versions(it.version)])
+
             if not other_versions(site.version):
                 drawn["without a numeric version"] += 1
-            elif (entrypoint := corpus.reached_entrypoint(site)) is None:
+            elif (entrypoint := reached.get(site)) is None:
                 drawn["reaching no cluster"] += 1
             else:
                 drawn["kept"] += 1
@@ -146,7 +174,7 @@ def review_edit(corpus: Corpus, site: Site, entrypoint: str, version: str, mirro
     def run() -> Json:
         mirror.save()
         config = {**mirrors(mirror.directory, CHARTS), **settings}
-        done = corpus.run(site, config, "review", entrypoint, "--automerge", "--base=HEAD", "--format=json")
+        done = corpus.run(site.repository, config, "review", entrypoint, "--automerge", "--base=HEAD", "--format=json")
         review = json.loads(done.stdout) if done.stdout.startswith("{") else {"summary": done.stderr.strip()}
         return {**review, "status": done.returncode}
 
