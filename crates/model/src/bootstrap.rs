@@ -1,6 +1,10 @@
 //! What the files that Flux does not apply indicate about the initial state of a cluster.
 
+use std::sync::Arc;
+
 use ecow::EcoString;
+
+use crate::{Object, RenderedEntrypoint};
 
 /// A statement found in a script, a template or a manifest.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,6 +77,30 @@ pub enum Provision {
     /// Whatever is in this directory, if someone has applied the file's Kustomization by hand.
     #[doc(hidden)]
     UnlistedKustomization(EcoString),
+    /// The source of a root, whose manifest no build includes.
+    #[doc(hidden)]
+    ManualSource(ManualSource),
+}
+
+/// The manifest of a source that is applied by hand.
+#[derive(Clone, Debug)]
+pub struct ManualSource(pub Arc<Object>);
+
+impl PartialEq for ManualSource {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.node == other.0.node
+    }
+}
+
+impl Eq for ManualSource {}
+
+/// Iterates over the roots' sources that are applied by hand.
+pub fn manual_sources(rendered: &RenderedEntrypoint) -> impl Iterator<Item = &Object> {
+    let facts = rendered.bootstrap_facts.iter();
+    facts.filter_map(|fact| match &fact.provides {
+        Provision::ManualSource(source) => Some(&*source.0),
+        _ => None,
+    })
 }
 
 /// The way in which a [`Provision`] reaches the cluster.

@@ -37,6 +37,10 @@ pub(crate) fn unrendered_readers(project: &Project, snapshot: &Snapshot) -> Unre
     }
 
     search.left_out_clusters();
+    // This comes last, because such a manifest does not make its directory part of a cluster.
+    for rendered in snapshot.entrypoints() {
+        search.manual_roots(rendered);
+    }
     search.found
 }
 
@@ -190,6 +194,20 @@ fn may_be_published(component: &Component, source: &SourceKey, address: &Address
 }
 
 impl Search<'_> {
+    /// Adds the manifests of the roots and sources that are applied by hand, which no build reads.
+    fn manual_roots(&mut self, rendered: &RenderedEntrypoint) {
+        let source_map = self.snapshot.source_map();
+        let files = rendered
+            .components
+            .iter()
+            .filter(|root| root.parents.is_empty() && root.is_rendered())
+            .filter_map(|root| root.object.as_deref())
+            .filter(|root| rendered.given.contains(&root.identity))
+            .chain(model::internal::manual_sources(rendered))
+            .filter_map(|object| Some(source_map.location(object.node.span)?.file));
+        self.found.add_rendered(&rendered.entrypoint, files);
+    }
+
     fn cluster_file(&mut self, rendered: &RenderedEntrypoint) {
         let packages = self.snapshot.packages();
         let read = packages.read.iter().cloned();

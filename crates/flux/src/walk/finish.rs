@@ -125,6 +125,7 @@ impl Walk<'_> {
         let mut bootstrap_facts = self.unbuilt_facts(slots.clone(), &components);
         bootstrap_facts.extend(self.prerequisites(&components));
         bootstrap_facts.extend(self.root_facts());
+        bootstrap_facts.extend(self.manual_sources(&components));
         bootstrap_facts.extend(lacking.into_iter().map(unfetched::fact));
 
         RenderedEntrypoint {
@@ -345,7 +346,7 @@ impl Walk<'_> {
     }
 }
 
-fn is_rendered(components: &[Component], identity: &Identity) -> bool {
+pub(super) fn is_rendered(components: &[Component], identity: &Identity) -> bool {
     components
         .iter()
         .flat_map(Component::objects)

@@ -1,10 +1,12 @@
 //! Records what is known and assumed about roots that are applied by hand.
 
 use ecow::{EcoString, eco_format};
+use model::internal::ManualSource;
 use model::{Assumption, BootstrapFact, Component, FactOrigin, Problem, Provision, State};
 use yaml::{SourceMap, Span};
 
 use crate::entrypoint::{BootstrapOrigin, Entrypoint};
+use crate::walk::finish::is_rendered;
 use crate::walk::fixpoint::Walk;
 
 /// Returns the manifests of the roots and sources that are applied by hand. They reach a cluster,
@@ -51,6 +53,38 @@ impl Walk<'_> {
                 file: sibling.file.clone(),
                 line: 1,
             }));
+        }
+        facts
+    }
+
+    /// Returns a fact for each source of a root whose manifest no build includes.
+    pub(super) fn manual_sources(&self, components: &[Component]) -> Vec<BootstrapFact> {
+        let bootstrap = &self.entrypoint.bootstrap;
+        // A root that is not built may well include its source.
+        let roots = components.iter().filter(|root| {
+            root.parents.is_empty() && (root.is_rendered() || !self.entrypoint.has_manifest())
+        });
+
+        let mut facts = Vec::new();
+        for source in bootstrap
+            .source
+            .definition
+            .iter()
+            .chain(&bootstrap.source.others)
+        {
+            let is_used = roots
+                .clone()
+                .any(|root| root.source.as_ref() == Some(&source.key));
+            let object = &source.object;
+            if is_used && !object.node.span.is_none() && !is_rendered(components, &object.identity)
+            {
+                facts.push(BootstrapFact {
+                    provides: Provision::ManualSource(ManualSource(object.clone())),
+                    origin: FactOrigin::RootFile,
+                    file: self.entrypoint.path.clone(),
+                    line: 1,
+                });
+            }
         }
         facts
     }

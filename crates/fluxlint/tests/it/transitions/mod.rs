@@ -20,6 +20,7 @@ mod review_base;
 mod review_fixes;
 mod review_formats;
 mod rollouts;
+mod sync_path;
 mod updates;
 
 use serde_json::Value;

@@ -305,24 +305,54 @@ impl<'a> SyncPath<'a> {
             self.secrets.insert((self.namespace, name), Role::Keys);
         }
 
-        // A source has no artifact until those that it includes have one.
-        let Some(source) = root.spec.source() else {
-            return;
-        };
-        let mut pending = vec![source.name.as_str()];
+        self.add_sources(root);
+    }
+
+    /// Adds the source of a root, which has no artifact until those that it includes have one.
+    fn add_sources(&mut self, root: &'a Component) {
+        let mut pending = Vec::from_iter(root.spec.source().map(|it| it.name.as_str()));
         while let Some(name) = pending.pop() {
-            let found =
-                self.linked
-                    .find_object("", SOURCE_GROUP, &source.kind, &source.namespace, name);
-            if let Some(found) = found.filter(|it| self.find(it.identity()).is_none())
-                && let Some(spec) = found.field(&["spec"])
+            if let Some(source) = self.source_named(root, name)
+                && self.find(&source.object.identity).is_none()
+                && let Some(spec) = source.object.node.get("spec")
             {
-                self.add(Role::Source, found);
-                self.add_references(found.namespace(), spec);
+                self.members.push(source);
+                self.add_references(&source.object.identity.namespace, spec);
                 let included = items_at(spec, &["include"]).iter();
                 pending.extend(included.filter_map(|it| it.str_at(&["repository", "name"])));
             }
         }
+    }
+
+    /// Finds a source with the kind and the namespace of a root's own.
+    fn source_named(&self, root: &'a Component, name: &str) -> Option<Member<'a>> {
+        let model::Reference {
+            kind, namespace, ..
+        } = root.spec.source()?;
+        if let Some(found) = self
+            .linked
+            .find_object("", SOURCE_GROUP, kind, namespace, name)
+        {
+            return Some(Member::new(Role::Source, found));
+        }
+        // An instance stands for the source that it creates.
+        if self
+            .instance()
+            .is_some_and(|spec| spec.get("sync").is_some())
+        {
+            return None;
+        }
+
+        let object = model::internal::manual_sources(self.linked.world).find(|source| {
+            let own = &source.identity;
+            own.kind == *kind && own.namespace == *namespace && own.name == name
+        })?;
+        Some(Member {
+            role: Role::Source,
+            object,
+            owner: root,
+            is_unbuilt: false,
+        })
     }
 
     /// Records the Secrets and ServiceAccounts that a `spec` names.

@@ -130,6 +130,13 @@ fn of_edit(
         // The manifest of a root that is not built lacks the patches of its directory.
         Role::Root if member.base.is_unbuilt => Vec::new(),
         Role::Root if member.head.is_unbuilt && !members::is_suspended(objects.head) => Vec::new(),
+        // So does that of a source that is no longer rendered.
+        Role::Source
+            if paths.base.rendered(&objects.base.identity).is_some()
+                && paths.head.rendered(&objects.head.identity).is_none() =>
+        {
+            Vec::new()
+        }
         Role::Root | Role::Source | Role::Account | Role::Service => objects::hazards(objects),
         Role::Controller => controller::hazards(objects, paths.head),
         Role::Instance => instance::hazards(objects, paths.head),

@@ -50,10 +50,10 @@ pub(super) fn notes(
     ]
 }
 
-/// Whether a member is a root that no build includes.
+/// Whether a member is a root or a source that no build includes.
 pub(super) fn is_applied_by_hand(member: Member<'_>, paths: Sides<&SyncPath<'_>>) -> bool {
     let identity = &member.object.identity;
-    member.role == Role::Root
+    matches!(member.role, Role::Root | Role::Source)
         && paths.base.rendered(identity).is_none()
         && paths.head.rendered(identity).is_none()
 }
@@ -89,7 +89,8 @@ fn remedy(member: Member<'_>, paths: Sides<&SyncPath<'_>>) -> EcoString {
     let target = kubectl_target(identity);
     let earlier = paths.base.rendered(identity).map(|it| it.object);
 
-    if paths.head.find(identity).is_none() && paths.head.rendered(identity).is_none() {
+    let is_root = member.role == Role::Root && paths.head.find(identity).is_some();
+    if !is_root && paths.head.rendered(identity).is_none() {
         return "run `kubectl apply --server-side -f` with the object's earlier manifest".into();
     }
 
