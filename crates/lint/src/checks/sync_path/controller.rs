@@ -16,10 +16,9 @@ use super::objects::is_harmless_metadata;
 use super::{Hazard, flags};
 
 /// The variables that tune the Go runtime, caches and reports.
-const TUNING_VARIABLES: [&str; 8] = [
+const TUNING_VARIABLES: [&str; 7] = [
     "GOGC",
     "GOMAXPROCS",
-    "GOMEMLIMIT",
     "REPORTING_INTERVAL",
     "SIGSTORE_NO_CACHE",
     "TUF_ROOT",
@@ -124,7 +123,10 @@ impl Context<'_> {
         match field {
             // Another rule reports a PriorityClass that is missing.
             ["priorityClassName" | "terminationGracePeriodSeconds" | "enableServiceLinks"] => true,
-            ["topologySpreadConstraints"] => true,
+            ["topologySpreadConstraints"] => {
+                let mut constraints = edit.new.into_iter().flat_map(Node::items);
+                edit.only_removes() || constraints.all(is_always_schedulable)
+            }
             [
                 "affinity",
                 _,
@@ -153,6 +155,8 @@ impl Context<'_> {
             ["imagePullPolicy"] => edit.new_text() != Some("Never"),
             ["terminationMessagePath" | "terminationMessagePolicy"] => true,
             ["resources", bound, resource] => is_reasonable(bound, resource, edit),
+            ["env", "GOMEMLIMIT", "value"] => edit.new_text().is_none_or(is_go_memory_limit),
+            ["env", "GOMEMLIMIT", ..] => true,
             ["env", name, ..] if TUNING_VARIABLES.contains(name) => true,
             ["env", name, ..] => {
                 self.is_upgrade && edit.old.is_none() && !name.to_uppercase().ends_with("_PROXY")
@@ -175,6 +179,19 @@ impl Context<'_> {
             && edit.path.last() != Some(&"readOnly")
             && volumes.any(|it| it.str_at(&["name"]) == Some(name) && it.get("emptyDir").is_some())
     }
+}
+
+/// Whether Go accepts a `GOMEMLIMIT`. It exits at its start for a quantity such as `1Gi`.
+fn is_go_memory_limit(text: &str) -> bool {
+    let unit = text.trim_start_matches(|c: char| c.is_ascii_digit());
+    matches!(text, "" | "off")
+        || (unit != text && matches!(unit, "" | "B" | "KiB" | "MiB" | "GiB" | "TiB"))
+}
+
+/// Whether a spread constraint needs no label that the nodes may lack.
+fn is_always_schedulable(constraint: &Node) -> bool {
+    constraint.str_at(&["whenUnsatisfiable"]) == Some("ScheduleAnyway")
+        || constraint.str_at(&["topologyKey"]) == Some("kubernetes.io/hostname")
 }
 
 fn only_requires_linux(terms: &Node) -> bool {

@@ -1,4 +1,4 @@
-//! The harmless edits of the Secrets with which Flux fetches and decrypts.
+//! The harmless edits of the Secrets and ConfigMaps with which Flux fetches and decrypts.
 
 use std::collections::BTreeSet;
 
@@ -7,41 +7,32 @@ use model::internal::secret_value;
 use transition::internal::Sides;
 use yaml::{Node, SourceMap, unknown};
 
-use super::members::Role;
+use super::members::{Member, Role, SyncPath};
 use super::{Hazard, edits};
 use crate::message::message;
 
 pub(super) fn hazards(
-    secret: Sides<&Object>,
-    role: Role,
+    member: Sides<Member<'_>>,
+    paths: Sides<&SyncPath<'_>>,
     sources: Sides<Option<&SourceMap>>,
 ) -> Vec<Hazard> {
+    let (secret, role) = (member.map(|it| it.object), member.head.role);
     if secret.head.identity.kind == "ExternalSecret" {
         return of_external_secret(secret, role);
     }
 
     let (old, new) = (keys(secret.base), keys(secret.head));
-
-    // Encrypting again replaces every ciphertext, whereas an edit keeps those of the other values.
-    let is_reencrypted = !old.iter().any(|key| {
-        let before = value(secret.base, key, sources.base);
-        unknown::contains(&before) && before == value(secret.head, key, sources.head)
-    });
-
     let mut hazards = Vec::new();
     for key in old.union(&new) {
         let (was_set, is_set) = (old.contains(key), new.contains(key));
-        let (before, after) = (
-            value(secret.base, key, sources.base),
-            value(secret.head, key, sources.head),
-        );
+        let before = substituted_value(member.base, key, paths.base, sources.base);
+        let after = substituted_value(member.head, key, paths.head, sources.head);
 
         let is_harmless = match (was_set, is_set) {
             (true, false) => false,
             (false, _) => role == Role::Keys,
-            // A cached build has only the digests of a chart's Secrets.
-            _ if before == after || secret.head.template.is_some() => true,
-            _ if unknown::contains(&after) => is_reencrypted,
+            // Nothing shows whether a new ciphertext has the old value, so it counts as a new one.
+            _ if before == after => true,
             _ if role == Role::Keys || matches!(*key, "known_hosts" | "ca.crt") => {
                 BTreeSet::from_iter(before.lines()).is_subset(&after.lines().collect())
             }
@@ -61,6 +52,7 @@ fn keys(secret: &Object) -> BTreeSet<&str> {
         node.get("data"),
         node.get("stringData"),
         node.path(&["spec", "encryptedData"]),
+        node.path(&["spec", "template", "data"]),
     ]
     .into_iter()
     .flatten()
@@ -71,14 +63,50 @@ fn keys(secret: &Object) -> BTreeSet<&str> {
     .collect()
 }
 
+/// Like [`value`], but a variable from a Secret is replaced too. Its marker in a build
+/// depends only on its name.
+fn substituted_value(
+    member: Member<'_>,
+    key: &str,
+    path: &SyncPath<'_>,
+    source_map: Option<&SourceMap>,
+) -> yaml::Text {
+    let mut text = value(member.object, key, source_map);
+
+    for source in member.owner.variable_sources() {
+        let model::Reference {
+            kind,
+            namespace,
+            name,
+            ..
+        } = &source.reference;
+        let find = |group, kind| path.linked.find_object("", group, kind, namespace, name);
+        let Some(provider) =
+            find("", kind.as_str()).or_else(|| find("bitnami.com", "SealedSecret"))
+        else {
+            continue;
+        };
+
+        for variable in keys(provider.object) {
+            let marker = unknown::marker(&format!("{kind}/{namespace}/{name}#{variable}"));
+            if text.contains(marker.as_str()) {
+                text = text.replace(&marker, &value(provider.object, variable, source_map));
+            }
+        }
+    }
+    text
+}
+
 /// Returns the value of a key, or the marker of its ciphertext.
 fn value(secret: &Object, key: &str, source_map: Option<&SourceMap>) -> yaml::Text {
+    let template = secret.node.str_at(&["spec", "template", "data", key]);
     if let Some(sealed) = secret.node.str_at(&["spec", "encryptedData", key]) {
-        return unknown::marker(sealed);
+        return unknown::marker(&[sealed, template.unwrap_or_default()].concat());
     }
     source_map
         .and_then(|source_map| sops_marker(&secret.node, key, source_map))
         .or_else(|| secret_value(&secret.node, key))
+        .or_else(|| template.map(Into::into))
         .unwrap_or_default()
 }
 

@@ -152,12 +152,10 @@ pub(super) fn verb(was_set: bool, is_set: bool) -> &'static str {
     }
 }
 
-/// Whether two values are equal, apart from ciphertexts, which differ after each encryption.
+/// Whether two values are equal, whether or not a scalar is quoted.
 fn is_same(old: &Node, new: &Node) -> bool {
     match (old.text(), new.text()) {
-        (Some(old), Some(new)) => {
-            yaml::unknown::replace(old, "?") == yaml::unknown::replace(new, "?")
-        }
+        (Some(old), Some(new)) => old == new,
         _ => old.same_value(new),
     }
 }

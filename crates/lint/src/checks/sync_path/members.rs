@@ -49,7 +49,8 @@ const SECRET_FIELDS: [(&[&str], Role); 9] = [
 pub(super) enum Role {
     Root,
     Source,
-    /// A Secret whose keys together select and configure a way to log in.
+    /// A Secret whose keys together select and configure a way to log in, or a ConfigMap of a
+    /// controller.
     Credentials,
     /// A Secret with keys to decrypt or verify, of which one has to fit.
     Keys,
@@ -129,6 +130,12 @@ impl<'a> SyncPath<'a> {
         components.filter(|it| it.parents.is_empty() && it.home.is_empty())
     }
 
+    /// Whether a root uses a source directly, and not through `include`.
+    pub fn is_source_of_root(&self, source: &Object) -> bool {
+        let mut used = self.roots().filter_map(|root| root.spec.source());
+        used.any(|it| it.name == source.identity.name)
+    }
+
     pub fn with_role(&self, role: Role) -> impl Iterator<Item = Member<'a>> {
         self.members
             .iter()
@@ -159,6 +166,9 @@ impl<'a> SyncPath<'a> {
 
     /// Returns the role of the Secret that an object is or creates, if the path uses it.
     pub fn role_of_secret(&self, object: &Object) -> Option<Role> {
+        if object.identity.kind == "ConfigMap" {
+            return None;
+        }
         let target = object.node.str_at(&["spec", "target", "name"]);
         let name = target.unwrap_or(&object.identity.name);
         self.secrets
@@ -281,6 +291,19 @@ impl<'a> SyncPath<'a> {
         }
         for name in names.into_iter().flatten() {
             self.secrets.insert((namespace, name), Role::Credentials);
+        }
+
+        // These hold the addresses of proxies, and certificates.
+        let volumes = items_at(pod, &["volumes"]).iter();
+        let mut config_maps: Vec<_> = volumes
+            .map(|it| it.str_at(&["configMap", "name"]))
+            .collect();
+        for container in deployment.containers() {
+            let whole = items_at(container, &["envFrom"]).iter();
+            config_maps.extend(whole.map(|it| it.str_at(&["configMapRef", "name"])));
+        }
+        for name in config_maps.into_iter().flatten() {
+            self.add_named(Role::Credentials, "", "ConfigMap", (namespace, name));
         }
     }
 

@@ -125,7 +125,7 @@ fn of_edit(
 
     match member.head.role {
         Role::Release => instance::release_hazards(objects, paths),
-        Role::Credentials | Role::Keys => credentials::hazards(objects, member.head.role, sources),
+        Role::Credentials | Role::Keys => credentials::hazards(member, paths, sources),
         _ if objects.base.node.same_value(&objects.head.node) => Vec::new(),
         // The manifest of a root that is not built lacks the patches of its directory.
         Role::Root if member.base.is_unbuilt => Vec::new(),
@@ -136,6 +136,12 @@ fn of_edit(
                 && paths.head.rendered(&objects.head.identity).is_none() =>
         {
             Vec::new()
+        }
+        // The source that includes this one goes on fetching, with its last artifact.
+        Role::Source if !paths.head.is_source_of_root(objects.head) => {
+            let mut hazards = objects::hazards(objects);
+            hazards.iter_mut().for_each(|hazard| hazard.failure = None);
+            hazards
         }
         Role::Root | Role::Source | Role::Account | Role::Service => objects::hazards(objects),
         Role::Controller => controller::hazards(objects, paths.head),
@@ -167,7 +173,7 @@ fn of_addition(member: Member<'_>, change: &ChangeSet<'_>, base: &SyncPath<'_>) 
     }
 }
 
-/// Returns the Secrets and ServiceAccounts that are deleted while the path still uses them. No
+/// Returns the Secrets, ServiceAccounts and Services that go while the path still uses them. No
 /// reference is reported as missing for them, because a bootstrap is assumed to create them.
 fn deletions<'a>(
     change: &ChangeSet<'_>,
@@ -182,19 +188,28 @@ fn deletions<'a>(
                 .head
                 .accounts
                 .contains(&(identity.namespace.as_str(), identity.name.as_str())),
+            Role::Service => paths
+                .head
+                .with_role(Role::Controller)
+                .any(|it| it.object.identity.name == identity.name),
             _ => false,
         };
+        if !is_used || paths.head.find(identity).is_some() {
+            continue;
+        }
 
-        if is_used
-            && paths
-                .base
-                .rendered(identity)
-                .is_some_and(|it| change.is_deleted(it.id))
+        if let Some(kept) = paths.head.rendered(identity) {
+            // An ExternalSecret has another target.
+            let action = message!("no longer creates the Secret that Flux uses");
+            let hazard = Hazard::new(action, kept.span(&["spec", "target", "name"]));
+            found.push((Member::new(member.role, kept), vec![hazard]));
+        } else if paths
+            .base
+            .rendered(identity)
+            .is_some_and(|it| change.is_deleted(it.id))
         {
-            found.push((
-                member,
-                vec![Hazard::new(message!("is deleted"), Span::NONE)],
-            ));
+            let hazard = Hazard::new(message!("is deleted"), Span::NONE);
+            found.push((member, vec![hazard]));
         }
     }
     found
