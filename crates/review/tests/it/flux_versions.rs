@@ -372,3 +372,22 @@ fn an_upgrade_cannot_skip_the_migration_of_a_storage_version() {
     // Only the image kinds lose theirs here, and they are not installed.
     assert_finding(&instance_of("2.«6|9».x", ""), "FL-D005", "");
 }
+
+#[test]
+fn only_the_shards_of_an_instance_have_a_role() {
+    let patch = "[{op: add, path: /spec/template/spec/containers/0/args/-, value: --concurent=8}]";
+    for (selector, shards, expected) in [
+        ("!sharding.fluxcd.io/role", "", "error: no flag"),
+        ("sharding.fluxcd.io/role", "", ""),
+        (
+            "sharding.fluxcd.io/role",
+            "sharding: {shards: [a]},",
+            "error: no flag",
+        ),
+    ] {
+        let target = format!("{{name: helm-controller, annotationSelector: '{selector}'}}");
+        let fields =
+            format!("{shards} kustomize: {{patches: [«|{{target: {target}, patch: '{patch}'}}»]}}");
+        assert_finding(&instance_of("2.8.x", &fields), "FL-R033", expected);
+    }
+}

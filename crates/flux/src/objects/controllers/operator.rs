@@ -190,12 +190,11 @@ impl Deployment<'_> {
         let field = |name| target.str_at(&[name]).unwrap_or_default();
         let labels = LabelSelector::parse(field("labelSelector")).ok()?;
         let annotations = LabelSelector::parse(field("annotationSelector")).ok()?;
-        let role = self.shard.map_or("main", |_| "shard");
         Some(
             matches(field("kind"), "Deployment")?
                 && self.has_name(field("name"))?
                 && labels.matches(|name| self.label(name))
-                && annotations.matches(|name| (name == "sharding.fluxcd.io/role").then_some(role)),
+                && annotations.matches(|name| self.annotation(name)),
         )
     }
 
@@ -206,6 +205,11 @@ impl Deployment<'_> {
             None => false,
         };
         Some(is_shard || matches(pattern, self.controller)?)
+    }
+
+    /// Only shards have a role, so `!sharding.fluxcd.io/role` selects the main controllers.
+    fn annotation(self, name: &str) -> Option<&'static str> {
+        (self.shard.is_some() && name == "sharding.fluxcd.io/role").then_some("shard")
     }
 
     fn label(self, name: &str) -> Option<&'static str> {
