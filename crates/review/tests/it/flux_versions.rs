@@ -391,3 +391,27 @@ fn only_the_shards_of_an_instance_have_a_role() {
         assert_finding(&instance_of("2.8.x", &fields), "FL-R033", expected);
     }
 }
+
+#[test]
+fn a_source_of_the_manifests_upgrades_flux_like_an_instance() {
+    let artifact = "oci://ghcr.io/fluxcd/flux-manifests";
+    for (kind, url, reference) in [
+        ("OCIRepository", artifact, "tag: v2.«6|8».1"),
+        ("OCIRepository", artifact, "semver: 2.«6|8».x"),
+        (
+            "GitRepository",
+            "https://github.com/fluxcd/flux2",
+            "tag: v2.«6|8».1",
+        ),
+    ] {
+        let text = format!(
+            "---\napiVersion: source.toolkit.fluxcd.io/v1\nkind: {kind}\n\
+             metadata: {{name: flux, namespace: flux-system}}\n\
+             spec: {{interval: 1h, url: '{url}', ref: {{{reference}}}}}\n{OLD_SOURCE}"
+        );
+        assert_finding(&text, "FL-G006", "error: v1beta2");
+
+        let configured = text + &config("fluxVersion: '2.6'");
+        assert_finding(&configured, "FL-V016", "warning: installs Flux `2.8`");
+    }
+}

@@ -14,6 +14,9 @@ use crate::objects::instance::flux_version::Distribution;
 use crate::objects::spec::{HELM_GROUP, SOURCE_GROUP};
 use crate::support::version_range::is_exact;
 
+/// The name of the artifact with Flux's install manifests, whose tags are the releases of Flux.
+const MANIFESTS: &str = "flux-manifests";
+
 /// What the objects of a cluster reveal about its release of Flux. The first of each sort counts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Installers {
@@ -22,12 +25,12 @@ pub struct Installers {
     operator_chart: Option<Release>,
     /// The release that has the version of kustomize-controller's image.
     of_image: Option<EcoString>,
-    /// The release in the community's flux2 chart.
-    of_chart: Option<EcoString>,
+    /// The release in the community's flux2 chart, or in a source of Flux's manifests.
+    of_source: Option<EcoString>,
 }
 
 impl Installers {
-    /// Reads a FluxInstance, a Deployment, or the HelmRelease or OCIRepository of a chart.
+    /// Reads a FluxInstance, a Deployment, a HelmRelease, or a source of a chart or of Flux's manifests.
     pub fn add(&mut self, object: &Object) {
         let Some(spec) = object.node.get("spec") else {
             return;
@@ -40,11 +43,18 @@ impl Installers {
             }
             (HELM_GROUP, "HelmRelease") => {
                 let field = |name| spec.str_at(&["chart", "spec", name]);
-                self.add_chart(field("chart"), field("version"));
+                self.add_source(field("chart"), field("version"));
             }
             (SOURCE_GROUP, "OCIRepository") => {
                 let field = |name| spec.str_at(&["ref", name]);
-                self.add_chart(spec.str_at(&["url"]), field("semver").or(field("tag")));
+                self.add_source(spec.str_at(&["url"]), field("semver").or(field("tag")));
+            }
+            (SOURCE_GROUP, "GitRepository") => {
+                let url = spec.str_at(&["url"]).unwrap_or_default();
+                let field = |name| spec.str_at(&["ref", name]);
+                if url.trim_end_matches(".git").ends_with("/fluxcd/flux2") {
+                    self.add_source(Some(MANIFESTS), field("tag").or(field("semver")));
+                }
             }
             ("apps", "Deployment")
                 if matches!(identity.name.as_str(), KUSTOMIZE | "flux-operator") =>
@@ -66,7 +76,7 @@ impl Installers {
         }
     }
 
-    fn add_chart(&mut self, name: Option<&str>, version: Option<&str>) {
+    fn add_source(&mut self, name: Option<&str>, version: Option<&str>) {
         let version = || {
             version
                 .filter(|it| is_exact(it) || it.ends_with(".x"))
@@ -74,10 +84,16 @@ impl Installers {
         };
         match name.and_then(|name| name.rsplit('/').next()) {
             Some("flux-operator") => self.operator_chart = self.operator_chart.or_else(version),
+            Some(MANIFESTS) => {
+                if let Some([2, minor, _]) = version() {
+                    self.of_source
+                        .get_or_insert_with(|| eco_format!("2.{minor}"));
+                }
+            }
             // The chart's `appVersion` has followed this rule in all versions that were read.
             Some("flux2") => {
                 if let Some([2, minor @ 11..=18, _]) = version() {
-                    self.of_chart
+                    self.of_source
                         .get_or_insert_with(|| eco_format!("2.{}", minor - 10));
                 }
             }
@@ -107,7 +123,7 @@ impl Installers {
         self.operator_image = self.operator_image.or(other.operator_image);
         self.operator_chart = self.operator_chart.or(other.operator_chart);
         self.of_image = self.of_image.take().or_else(|| other.of_image.clone());
-        self.of_chart = self.of_chart.take().or_else(|| other.of_chart.clone());
+        self.of_source = self.of_source.take().or_else(|| other.of_source.clone());
     }
 
     pub(crate) fn operator(&self) -> Option<Release> {
@@ -125,7 +141,7 @@ impl Installers {
             Some(distribution) => distribution
                 .select(self.operator())
                 .or_else(|| distribution.open_range(self.operator())),
-            None => self.of_image.clone().or_else(|| self.of_chart.clone()),
+            None => self.of_image.clone().or_else(|| self.of_source.clone()),
         }
     }
 

@@ -75,6 +75,7 @@ fn installers(linked: &Linked<'_>) -> Installers {
         (OPERATOR_GROUP, "FluxInstance"),
         (HELM_GROUP, "HelmRelease"),
         ("source.toolkit.fluxcd.io", "OCIRepository"),
+        ("source.toolkit.fluxcd.io", "GitRepository"),
         ("apps", "Deployment"),
     ] {
         for deployed in linked
