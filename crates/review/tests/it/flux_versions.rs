@@ -199,7 +199,27 @@ fn flux_2_10_needs_a_role_for_object_identities() {
 
     assert_finding(&text, "FL-V016", "warning: request a token");
     assert_finding(&text.replace("aws", "generic"), "FL-V016", "");
-    assert_finding(&(text + role), "FL-V016", "");
+
+    for (namespace, role_name, account, expected) in [
+        ("default", "tokens", "source-controller", ""),
+        ("default", "cluster-admin", "source-controller", ""),
+        ("default", "view", "source-controller", "warning: a token"),
+        ("default", "tokens", "vault", "warning: a token"),
+        (
+            "flux-system",
+            "tokens",
+            "source-controller",
+            "warning: a token",
+        ),
+    ] {
+        let binding = format!(
+            "---\napiVersion: rbac.authorization.k8s.io/v1\nkind: RoleBinding\n\
+             metadata: {{name: tokens, namespace: {namespace}}}\n\
+             roleRef: {{apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {role_name}}}\n\
+             subjects: [{{kind: ServiceAccount, name: {account}, namespace: flux-system}}]\n"
+        );
+        assert_finding(&format!("{text}{role}{binding}"), "FL-V016", expected);
+    }
 }
 
 #[test]

@@ -3,6 +3,7 @@
 pub(crate) mod arguments;
 pub(crate) mod instance;
 pub(crate) mod storage;
+mod tokens;
 pub(crate) mod upgrade;
 
 use flux::internal::{Installers, InstanceSpec};

@@ -3,10 +3,8 @@
 use std::ops::RangeInclusive;
 
 use ecow::eco_format;
-use link::{Deployed, Linked, items_at};
 use model::Versions;
 use validation::internal::{Availability, FluxRelease, flux_availability};
-use yaml::Node;
 
 use super::installers;
 use crate::advice::premise::Premise;
@@ -39,7 +37,7 @@ pub(crate) fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     check_skipped_minors(change, sink);
     check_support(change, sink);
     check_configured_version(change, sink);
-    check_token_permission(change, sink);
+    super::tokens::check(change, sink);
 }
 
 fn check_skipped_minors(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
@@ -175,65 +173,6 @@ fn check_configured_version(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     .status(Some(Status::Transition))
     .help("update `fluxVersion` in .fluxlint.yaml, or remove it")
     .done();
-}
-
-/// Reports the objects with an identity of their own, whose tokens the default RBAC of Flux 2.10 no
-/// longer lets the controllers request. The operator manages this permission itself.
-fn check_token_permission(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
-    let (base, head) = (change.base.world.versions, change.head.world.versions);
-    let linked = change.head;
-    if base.flux >= 10
-        || head.flux < 10
-        || head.flux_is_guess
-        || installers(linked).range().is_some()
-    {
-        return;
-    }
-
-    let roles = ["ClusterRole", "Role"].into_iter();
-    let mut roles =
-        roles.flat_map(|kind| linked.objects_of_kind("rbac.authorization.k8s.io", kind));
-    if roles.any(|role| may_grant_tokens(linked, role)) {
-        return;
-    }
-
-    let kinds = link::internal::kinds(linked).filter(|(group, _)| kubeapi::is_flux(group));
-    for object in kinds.flat_map(|(group, kind)| linked.objects_of_kind(group, kind)) {
-        let Some(account) = own_identity(object) else {
-            continue;
-        };
-        let name = phrases::object(object.identity());
-        sink.report_object(object, message!("Flux 2.10 may not request a token for the ServiceAccount of {name}"))
-            .at(account.span)
-            .status(Some(Status::Transition))
-            .detail("its default RBAC lacks `create` on `serviceaccounts/token`, and no role in Git adds that")
-            .help("grant that permission to the controller's ServiceAccount")
-            .done();
-    }
-}
-
-fn may_grant_tokens(linked: &Linked<'_>, role: Deployed<'_>) -> bool {
-    let is_flux = role.object.label("app.kubernetes.io/part-of") == Some("flux");
-    let is_replaced = linked.world.versions.replaces_flux_crds
-        && role.identity().name.starts_with("crd-controller");
-    if is_replaced || (!is_flux && crate::checks::facts::is_published(linked, role)) {
-        return false;
-    }
-
-    let rules = items_at(&role.object.node, &["rules"]).iter();
-    let mut resources = rules.flat_map(|rule| items_at(rule, &["resources"]));
-    resources.any(|resource| resource.as_str() == Some("serviceaccounts/token"))
-}
-
-/// Returns the ServiceAccount with which an object authenticates to a cloud provider.
-///
-/// kustomize-controller and helm-controller are cluster admins, so their kinds are not affected.
-fn own_identity(object: Deployed<'_>) -> Option<&Node> {
-    let spec = object.object.node.get("spec")?;
-    let has_provider = spec.str_at(&["provider"]).is_some_and(|it| it != "generic");
-    let is_cloud = has_provider || object.identity().kind == "Provider";
-    spec.get("serviceAccountName")
-        .filter(|_| is_cloud && object.cluster().is_empty())
 }
 
 /// Whether a change lets a FluxInstance follow the newest release of Flux, from a known one.
