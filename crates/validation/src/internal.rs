@@ -4,7 +4,7 @@ pub use schema::internal::{
     Correction, Dictionary, Names, Site, Witnesses, flux_kinds, is_slip, is_typo, nearest,
 };
 pub use schema::{
-    Availability, DEFAULT_FLUX_CONTROLLERS, FluxRelease, flux_availability, flux_controller,
+    Availability, DEFAULT_FLUX_CONTROLLERS, FluxRelease, Schema, flux_availability, flux_controller,
 };
 
 pub use crate::cache::{evict, retained};

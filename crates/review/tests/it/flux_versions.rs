@@ -435,3 +435,26 @@ fn a_source_of_the_manifests_upgrades_flux_like_an_instance() {
         assert_finding(&configured, "FL-V016", "warning: installs Flux `2.8`");
     }
 }
+
+#[test]
+fn a_review_names_what_it_cannot_check_in_a_newer_flux() {
+    assert_finding(
+        &instance_of("2.«9|25».x", ""),
+        "FL-V016",
+        "warning: is newer than",
+    );
+    assert_finding(&instance_of("2.25.«0|1»", ""), "FL-V016", "");
+
+    let scan = "---\napiVersion: image.toolkit.fluxcd.io/v1\nkind: ImageRepository\n\
+        metadata: {name: a, namespace: default}\nspec: {interval: 1h, image: example.org/a}\n";
+    let components = format!("components: [source-controller, kustomize-controller, {REFLECTOR}]");
+    let text = instance_of("2.«9|10».x", &components) + scan;
+    let note = "Flux 2.10 to ImageRepository are not checked";
+    review_with(&text, None, None).says(note);
+    review_with(&side(&text, 0), Some("2.10"), None).says(note);
+
+    let text = controller(REFLECTOR, "1.40.0", "--earlier=1«|, --future=1»");
+    let outcome = review_with(&text, None, None);
+    outcome.says("--future is not checked");
+    assert!(!outcome.markdown.contains("earlier` is not checked"));
+}

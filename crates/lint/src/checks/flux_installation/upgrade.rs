@@ -1,10 +1,12 @@
 //! Reports what an upgrade of Flux or Kubernetes needs besides valid manifests.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use ecow::eco_format;
+use link::Linked;
 use model::Versions;
-use validation::internal::{Availability, FluxRelease, flux_availability};
+use validation::internal::{Availability, FluxRelease, Schema, flux_availability};
 
 use super::installers;
 use crate::advice::premise::Premise;
@@ -37,6 +39,7 @@ pub(crate) fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     check_skipped_minors(change, sink);
     check_support(change, sink);
     check_configured_version(change, sink);
+    check_coverage(change, sink);
     super::tokens::check(change, sink);
 }
 
@@ -173,6 +176,61 @@ fn check_configured_version(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     .status(Some(Status::Transition))
     .help("update `fluxVersion` in .fluxlint.yaml, or remove it")
     .done();
+}
+
+/// Reports what cannot be checked about the release of Flux that an upgrade installs.
+fn check_coverage(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
+    let (base, head) = (change.base.world.versions, change.head.world.versions);
+    let is_upgrade = head.replaces_flux_crds || base.flux < head.flux;
+    if !is_upgrade || head.flux_is_guess || head.flux < Versions::NEWEST_FLUX {
+        return;
+    }
+
+    let release = FluxRelease(head.flux).to_string();
+    let finding = if head.flux > Versions::NEWEST_FLUX {
+        let message = message!("Flux `{release}` is newer than this version of fluxlint");
+        sink.report([ROOT], message)
+            .detail("the API versions, fields and flags that it removes are not known")
+    } else {
+        let kinds = Vec::from_iter(kinds_without_schema(change.head)).join(", ");
+        if kinds.is_empty() {
+            return;
+        }
+        let message = message!("the changes of Flux `{release}` to {kinds} are not checked");
+        sink.report([ROOT], message)
+            .severity(Severity::Info)
+            .detail("fluxlint has only the schemas of an earlier release")
+    };
+
+    finding
+        .key("coverage")
+        .key(release.as_str())
+        .status(Some(Status::Transition))
+        .help("read Flux's release notes, or upgrade fluxlint")
+        .done();
+}
+
+/// Returns the kinds of Flux in use that are validated against the schema of another release.
+fn kinds_without_schema<'a>(linked: &'a Linked<'a>) -> BTreeSet<&'a str> {
+    let versions = linked.world.versions;
+    let mut found = BTreeSet::new();
+
+    for (group, kind) in link::internal::kinds(linked).filter(|(group, _)| kubeapi::is_flux(group))
+    {
+        let has_crd = !linked.exports.crds("", group, kind).is_empty();
+        if has_crd && !versions.replaces_flux_crds {
+            continue;
+        }
+
+        for object in linked.objects_of_kind(group, kind) {
+            let api_version = format!("{group}/{}", object.identity().version);
+            let schema = Schema::flux(&api_version, kind, FluxRelease(versions.flux), false);
+            if schema.is_some_and(|schema| !schema.is_exact()) {
+                found.insert(kind);
+            }
+        }
+    }
+    found
 }
 
 /// Whether a change lets a FluxInstance follow the newest release of Flux, from a known one.
