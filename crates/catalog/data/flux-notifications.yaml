@@ -154,7 +154,7 @@ controllers:
           !('token' in target)
           && (self in ['bitbucket', 'datadog', 'generic-hmac', 'matrix', 'opsgenie', 'telegram']
             || self.matches('^(gitea|gitlab|bitbucketserver)') && !('password' in target)
-            || self.startsWith('github') && !('password' in target) && !('githubAppID' in target)
+            || self.startsWith('github') && !target.exists(it, it in ['password', 'githubAppID', 'githubAppClientID'])
             || self == 'slack' && !('address' in target) && object.spec.address.endsWith('slack.com/api/chat.postMessage'))
         problem: has no token, which its type requires
         effect: no notification is sent

@@ -458,3 +458,17 @@ fn a_review_names_what_it_cannot_check_in_a_newer_flux() {
     outcome.says("--future is not checked");
     assert!(!outcome.markdown.contains("earlier` is not checked"));
 }
+
+#[test]
+fn a_provider_may_identify_its_github_app_by_the_client_id() {
+    for (key, expected) in [("githubAppClientID", ""), ("id", "warning: has no token")] {
+        let text = format!(
+            "---\napiVersion: v1\nkind: Secret\nmetadata: {{name: app, namespace: default}}\n\
+             stringData: {{«githubAppID|{key}»: '1', githubAppInstallationID: '2', githubAppPrivateKey: '3'}}\n\
+             ---\napiVersion: notification.toolkit.fluxcd.io/v1\nkind: Provider\n\
+             metadata: {{name: status, namespace: default}}\n\
+             spec: {{type: github, address: 'https://git.example.org/a/b', secretRef: {{name: app}}}}\n"
+        );
+        assert_finding(&text, "FL-R042", expected);
+    }
+}
