@@ -77,7 +77,8 @@ fn metadata(namespace: &str, name: &str) -> Value {
     json!({
         "name": name,
         "namespace": namespace,
-        "annotations": {"sharding.fluxcd.io/role": "main"},
+        // A JSON patch can only add to a mapping that exists.
+        "annotations": {"prometheus.io/scrape": "true"},
         "labels": {
             "app": name,
             "app.kubernetes.io/component": name,
