@@ -3,12 +3,12 @@
 use super::account::assert_has;
 use super::*;
 
-fn source(name: &str, fields: &str) -> String {
+fn source(fields: &str) -> String {
     object(
         "source.toolkit.fluxcd.io/v1",
         "GitRepository",
-        &format!("{name}, namespace: flux-system"),
-        &format!("spec: {{interval: 1m, url: 'https://git.example.com/{name}', {fields}}}"),
+        "flux-system, namespace: flux-system",
+        &format!("spec: {{interval: 1m, url: 'https://git.example.com/fleet', {fields}}}"),
     )
 }
 
@@ -29,7 +29,7 @@ fn manifests_that_are_applied_by_hand_are_compared() {
         file("clusters/lab/root.yaml", &root),
         file(
             "clusters/lab/source.yaml",
-            &source("flux-system", "«secretRef: {name: login}|timeout: 1m»"),
+            &source("«secretRef: {name: login}|timeout: 1m»"),
         ),
     ];
 
@@ -42,7 +42,7 @@ fn manifests_that_are_applied_by_hand_are_compared() {
 fn root(fields: &str) -> String {
     let spec = "prune: true, path: ./cluster, decryption: {provider: sops}, \
                 postBuild: {substituteFrom: [{kind: Secret, name: vars, optional: true}]}";
-    let manifests = source("flux-system", fields) + &kustomization("flux-system", spec);
+    let manifests = source(fields) + &kustomization("flux-system", spec);
     file("cluster/root.yaml", &manifests)
 }
 
@@ -74,7 +74,10 @@ fn a_new_token_needs_a_look_however_it_reaches_the_secret() {
         plain("${TOKEN}") + &variables("«b2xk|bmV3»"),
         release("login", "") + &chart("login", &plain("«first|second»")),
     ] {
-        assert_check(&[secret, root(USES_LOGIN)], "changes the key bearerToken");
+        assert_check(
+            &[secret, root(USES_LOGIN)],
+            "flux-system/login changes the key",
+        );
     }
 
     let parts = [plain("${TOKEN}"), variables("b2xk"), root(USES_LOGIN)];
@@ -97,16 +100,6 @@ fn another_encrypted_variable_is_another_value() {
     );
     let root = root("secretRef: {name: '${«A|B»}'}");
     assert_check(&[variables, root], "changes spec.secretRef.name");
-}
-
-#[test]
-fn commits_arrive_although_an_included_source_is_suspended() {
-    let parts = [
-        source("extras", "suspend: «false|true»"),
-        root("include: [{repository: {name: extras}}]"),
-    ];
-    let (_, text) = review(&repository(&parts), &[]);
-    assert_has(&text, "changes spec.suspend, which may keep");
 }
 
 #[test]

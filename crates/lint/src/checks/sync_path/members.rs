@@ -130,12 +130,6 @@ impl<'a> SyncPath<'a> {
         components.filter(|it| it.parents.is_empty() && it.home.is_empty())
     }
 
-    /// Whether a root uses a source directly, and not through `include`.
-    pub fn is_source_of_root(&self, source: &Object) -> bool {
-        let mut used = self.roots().filter_map(|root| root.spec.source());
-        used.any(|it| it.name == source.identity.name)
-    }
-
     pub fn with_role(&self, role: Role) -> impl Iterator<Item = Member<'a>> {
         self.members
             .iter()

@@ -137,12 +137,6 @@ fn of_edit(
         {
             Vec::new()
         }
-        // The source that includes this one goes on fetching, with its last artifact.
-        Role::Source if !paths.head.is_source_of_root(objects.head) => {
-            let mut hazards = objects::hazards(objects);
-            hazards.iter_mut().for_each(|hazard| hazard.failure = None);
-            hazards
-        }
         Role::Root | Role::Source | Role::Account | Role::Service => objects::hazards(objects),
         Role::Controller => controller::hazards(objects, paths.head),
         Role::Instance => instance::hazards(objects, paths.head),
