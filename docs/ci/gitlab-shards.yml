@@ -23,11 +23,14 @@ check:
         git fetch --quiet origin "+refs/heads/$CI_DEFAULT_BRANCH:refs/remotes/origin/$CI_DEFAULT_BRANCH"
       fi
       if [ "$1" = review ]; then
+        # The shell would expand renovate/* to the files in such a directory.
+        set -f
         for prefix in $FLUXLINT_AUTOMERGE_BRANCHES; do
           case "${CI_MERGE_REQUEST_SOURCE_BRANCH_NAME:-$CI_COMMIT_BRANCH}" in
             "${prefix%%\**}"*) set -- review --automerge ;;
           esac
         done
+        set +f
         approvals="$(mktemp)"
         fluxlint comment --approvals >"$approvals" ||
           echo "warning: fluxlint could not read the approvals in comments, so none of them counts"

@@ -344,6 +344,8 @@ fn the_branch_of_a_bot_is_reviewed_for_automerge_against_the_default_branch() {
     for is_gitlab in [false, true] {
         let job = Job::new(is_gitlab);
         job.repo.write("cluster/pod.yaml", pod("1.0.0"));
+        job.repo
+            .write("deps-notes.md", "A pattern of branches matches this file.");
         let base = job.repo.commit();
         job.repo.git(&["branch", "trunk"]);
         job.repo.git(&["remote", "add", "origin", "."]);

@@ -245,8 +245,8 @@ fn migrate(key: &str, value: &Value) -> Option<Value> {
         ("updateTypes", _) => json!({"matchUpdateTypes": value}),
         ("managers", _) => json!({"matchManagers": value}),
         (
-            "datasources" | "depTypeList" | "packageName" | "packageNames" | "packagePattern"
-            | "packagePatterns" | "paths",
+            "baseBranchList" | "datasources" | "depTypeList" | "languages" | "packageName"
+            | "packageNames" | "packagePattern" | "packagePatterns" | "paths" | "sourceUrlPrefixes",
             _,
         ) => {
             // For this analysis, it only matters that the rule has a condition.

@@ -115,6 +115,11 @@ fn each_bypass_is_named_unless_it_is_overridden() {
             IGNORES,
             true,
         ),
+        (
+            "ignoreTests: true, packageRules: [{sourceUrlPrefixes: ['a'], automerge: false}]",
+            IGNORES,
+            true,
+        ),
         ("", "`platformAutomerge`", true),
         ("platformAutomerge: false", "`platformAutomerge`", false),
         (
