@@ -84,6 +84,11 @@ families:
 
 # The first item that matches decides. Deleting a kind that none matches is a warning, so these lists need not be complete.
 externalKinds:
+  # Names that the patterns below would misread: a store of keys and values, the attachment of a disk, and queues that only route work.
+  - {data: true, services: appconfiguration, kinds: [Configuration, ConfigurationStore]}
+  - {data: false, kinds: "*AttachedDisk"}
+  - {data: false, services: [batch, connect, gamelift, mediaconvert], kinds: "*Queue"}
+
   # Settings, permissions and stateless compute, which applying the manifest again restores.
   - data: false
     kinds: ["*ACL", "*AccessBlock", "*AccessControl", "*AccessEntry", "*Addon", "*AgentPool", "*Alarm", "*Alert", "*Alias", "*Assignment",

@@ -14,6 +14,8 @@ data:
   - {apiVersion: app.terraform.io/v1alpha2, kind: Module, spec: {destroyOnDeletion: true}}
   - {apiVersion: tf.galleybytes.com/v1beta1, kind: Terraform, spec: {}}
   - {apiVersion: snapshot.storage.k8s.io/v1, kind: VolumeSnapshotContent, spec: {deletionPolicy: Delete}}
+  - {apiVersion: appconfiguration.azure.upbound.io/v1beta1, kind: Configuration, spec: {}}
+  - {apiVersion: sqs.aws.upbound.io/v1beta1, kind: Queue, spec: {}}
 retained:
   - {apiVersion: sql.gcp.upbound.io/v1beta1, kind: DatabaseInstance, spec: {deletionPolicy: Orphan, managementPolicies: ["*"]}}
   - {apiVersion: rds.aws.m.upbound.io/v1beta1, kind: Cluster, spec: {managementPolicies: [Observe, Create, Update]}}
@@ -32,6 +34,8 @@ settings:
   - {apiVersion: eks.aws.upbound.io/v1beta1, kind: NodeGroup, spec: {forProvider: {diskSize: 50}}}
   - {apiVersion: ec2.services.k8s.aws/v1alpha1, kind: RouteTable}
   - {apiVersion: compute.cnrm.cloud.google.com/v1beta1, kind: ComputeBackendBucket}
+  - {apiVersion: compute.gcp.upbound.io/v1beta1, kind: AttachedDisk, spec: {}}
+  - {apiVersion: batch.aws.upbound.io/v1beta1, kind: JobQueue, spec: {}}
 unknown:
   - {apiVersion: ec2.services.k8s.aws/v1alpha1, kind: VPC}
   - {apiVersion: iam.cnrm.cloud.google.com/v1beta1, kind: IAMServiceAccount}
