@@ -10,7 +10,7 @@ programs:
     unsupported: [{from: "<9.6", to: "9.6"}]
     statedBy: [PG_MAJOR, PG_VERSION]
     directory:
-      settings: [-D, PGDATA, POSTGRESQL_DATA_DIR]
+      settings: [-D, PGDATA]
       default: /var/lib/postgresql/data
       searches: [/var/lib/postgresql, /var/lib/postgresql/data, /var/lib/postgresql/*/docker]
     series: major
@@ -34,6 +34,7 @@ programs:
     effect: the operator does not convert the data to an earlier version
 
   # https://dev.mysql.com/doc/refman/26.10/en/upgrade-paths.html, and downgrading.html of 8.0
+  # docker-library/mysql: the Dockerfile and docker-entrypoint.sh
   - name: MySQL
     images: [mysql, mysql/mysql-server, mysql/community-server, percona/percona-server, percona/percona-xtradb-cluster]
     resources:
@@ -50,6 +51,7 @@ programs:
 
   # https://mariadb.com/kb/en/downgrading-between-major-versions-of-mariadb, where 10.2 and 10.3 are different major versions
   # MariaDB/server: InnoDB refuses the files of MySQL 8 ("MySQL-8.0 tablespace in").
+  # MariaDB/mariadb-docker: the Dockerfile
   - name: MariaDB
     images: [mariadb, mariadb-galera]
     resources: [{kind: k8s.mariadb.com/MariaDB, field: [spec.image]}]
@@ -61,6 +63,7 @@ programs:
     effect: the earlier version may be unable to read the system tables or the redo log
 
   # https://mongodb.com/docs/manual/release-notes/8.3-downgrade-to-8.0, and mongodb/mongo: src/mongo/util/version/releases.yml
+  # docker-library/mongo: the Dockerfile and docker-entrypoint.sh
   - name: MongoDB
     images: [mongo, mongodb, mongodb-community-server, percona-server-mongodb]
     resources:
@@ -76,6 +79,7 @@ programs:
 
   # https://github.com/redis/redis/issues/14064. Some minor releases change the RDB format, and others keep it.
   # https://github.com/valkey-io/valkey/pull/665
+  # redis/docker-library-redis: the Dockerfile of 7.4
   - name: Redis
     images: [redis, redis-cluster]
     series: minor
@@ -87,6 +91,7 @@ programs:
 
   # https://github.com/valkey-io/valkey/issues/2917. Version 9 changed the RDB format, and 8 kept that of 7.2.
   # valkey-io/valkey-doc: topics/migration.md
+  # valkey-io/valkey-container: the Dockerfile
   - name: Valkey
     images: [valkey, valkey-cluster]
     series: major
@@ -99,6 +104,7 @@ programs:
   # elastic/elasticsearch: server/src/main/java/org/elasticsearch/env/NodeMetadata.java
   # elastic/cloud-on-k8s: pkg/controller/elasticsearch/version/supported_versions.go, and `noDowngrades`
   # https://github.com/elastic/docs-content/pull/2296, and issue 1685 there
+  # https://github.com/elastic/elasticsearch-docker/issues/167 for `path.data` as a variable
   - name: Elasticsearch
     images: [elasticsearch]
     resources: [{kind: elasticsearch.k8s.elastic.co/Elasticsearch, field: [spec.version]}]
@@ -112,6 +118,7 @@ programs:
     help: upgrade to the last minor release of each major version first (8.18 leads to 9.0, and 8.19 to 9.1 or later)
 
   # opensearch-project/OpenSearch: server/src/main/java/org/opensearch/env/NodeMetadata.java
+  # opensearch-project/documentation-website: assets/examples/docker-compose.yml. The image's entrypoint passes on dotted variables.
   - name: OpenSearch
     images: [opensearch]
     resources:
@@ -126,6 +133,7 @@ programs:
     effect: 'a node refuses its data ("cannot downgrade a node from version", or "cannot upgrade a node from version")'
 
   # rabbitmq/rabbitmq-website: docs/upgrade.md
+  # docker-library/rabbitmq: the Dockerfile
   - name: RabbitMQ
     images: [rabbitmq]
     resources: [{kind: rabbitmq.com/RabbitmqCluster, field: [spec.image]}]
@@ -145,15 +153,17 @@ programs:
 
   # https://etcd.io/docs/v3.6/upgrades/upgrading-etcd
   # https://etcd.io/docs/v3.6/downgrades/downgrade_3_6: a downgrade must be enabled in the running cluster first.
+  # The default directory is named after the member.
   - name: etcd
     images: [etcd]
-    directory: {settings: [--data-dir, ETCD_DATA_DIR], default: /default.etcd}
+    directory: {settings: [--data-dir, ETCD_DATA_DIR]}
     series: minor
     forward: 1
     backward: false
     help: upgrade to the latest patch of each minor version in turn
 
   # https://docs.datastax.com/en/luna-cassandra/guides/upgrade/planning.html
+  # docker-library/cassandra: the Dockerfile
   - name: Cassandra
     images: [cassandra]
     resources:
@@ -166,6 +176,7 @@ programs:
 
   # https://cockroachlabs.com/docs/stable/upgrade-cockroach-version: since 24.1, every second release may be skipped.
   # A rollback is possible only until the upgrade is finalized.
+  # https://cockroachlabs.com/docs/releases lists the Regular releases.
   - name: CockroachDB
     images: [cockroachdb/cockroach]
     resources: [{kind: crdb.cockroachlabs.com/CrdbCluster, field: [spec.cockroachDBVersion, spec.image.name]}]
@@ -174,7 +185,7 @@ programs:
     backward: false
     help: upgrade to each Regular release in turn, and finalize each step
 
-  # influxdata/influxdata-docker: entrypoint.sh of version 2
+  # influxdata/influxdata-docker: the Dockerfile and entrypoint.sh of version 2
   - name: InfluxDB
     images: [influxdb]
     series: major
@@ -186,6 +197,7 @@ programs:
 
   # meilisearch/meilisearch: `check_version` in crates/meilisearch/src/lib.rs, which compares the patch version since 1.13.2.
   # In option.rs, the setting got its new name after 1.50.0.
+  # The default directory is `DEFAULT_DB_PATH` there, below the Dockerfile's `WORKDIR`.
   - name: Meilisearch
     images: [getmeili/meilisearch]
     series: patch
@@ -196,7 +208,6 @@ programs:
       - {from: ">=1.12", to: ">1.50.0", with: [MEILI_UPGRADE_DB, --upgrade-db]}
       - {from: "1.13.0", to: "1.13.1"}
       - {from: "<1.13", to: "<1.13", within: minor}
-    statedBy: org.opencontainers.image.version
     directory: {settings: [--db-path, MEILI_DB_PATH], default: /meili_data/data.ms}
     help: import a dump, or upgrade in place with `MEILI_UPGRADE_DB` (`MEILI_EXPERIMENTAL_DUMPLESS_UPGRADE` up to 1.50)
 
@@ -246,7 +257,7 @@ programs:
     effect: since 1.5, Longhorn's version check refuses the change by default
     help: upgrade to each minor version in turn
 
-  # nextcloud/docker: docker-entrypoint.sh
+  # nextcloud/docker: the Dockerfile and docker-entrypoint.sh
   - name: Nextcloud
     images: [nextcloud]
     series: major

@@ -80,8 +80,8 @@ pub struct DataDirectory {
     /// The flags and variables that name the directory, in order of precedence.
     #[serde(default)]
     pub settings: Many<String>,
-    /// The directory of the official image.
-    pub default: String,
+    /// The directory of the official image, unless it depends on other settings.
+    pub default: Option<String>,
     /// Patterns of directories. In one of them, the program also notices data in the others.
     #[serde(default)]
     pub searches: Many<String>,

@@ -185,6 +185,13 @@ impl Catalog {
         programs.find_map(|it| it.directory.as_ref())
     }
 
+    /// Returns the major version of the program in an image, if its tag shows that.
+    pub fn major_version(&self, image: &str) -> Option<u64> {
+        let mut programs = self.programs_in(image).into_iter();
+        let version = programs.find_map(|it| it.version(split_image(image).1))?;
+        version.0.first().copied()
+    }
+
     /// Checks the old and new image of a container.
     pub fn compatibility(&self, change: ProgramChange<'_>) -> Compatibility {
         let [old, new] = [change.old, change.new].map(|image| {

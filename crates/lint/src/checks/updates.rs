@@ -3,7 +3,6 @@
 use catalog::internal::{VersionStep, split_image};
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::image::ImageParts;
-use kubeapi::internal::workload::Mount;
 use link::internal::LinkedContainer;
 use link::{Deployed, Linked};
 use model::{ComponentId, ObjectId};
@@ -210,38 +209,6 @@ pub(crate) fn containers<'a>(
         .flat_map(|it| LinkedContainer::all(change.base, it))
         .filter(|it| it.container.node.str_at(&["image"]) == update.old.as_deref());
     Some((old.min_by_key(|it| it.container.name != update.place), new))
-}
-
-/// Returns the writable mounts of a container whose data it had in the base too.
-pub(crate) fn kept_mounts<'a>(
-    old: &LinkedContainer<'_>,
-    new: &LinkedContainer<'a>,
-) -> Vec<&'a Mount> {
-    fn store<'a>(
-        container: &LinkedContainer<'a>,
-        mount: &'a Mount,
-    ) -> Option<(&'a str, Option<&'a str>)> {
-        let name = match container.pod.volume(mount) {
-            _ if mount.node.get("readOnly").and_then(|it| it.as_bool()) == Some(true) => {
-                return None;
-            }
-            // It is one of `volumeClaimTemplates`.
-            None => &mount.volume,
-            Some(volume) => volume
-                .claim()
-                .or(volume.node.path(&["hostPath", "path"]))
-                .or(volume.node.path(&["nfs", "path"]))?
-                .text()?,
-        };
-        Some((name, mount.node.str_at(&["subPath"])))
-    }
-
-    let earlier = Vec::from_iter(old.container.mounts.iter().filter_map(|it| store(old, it)));
-    new.container
-        .mounts
-        .iter()
-        .filter(|it| store(new, it).is_some_and(|it| earlier.contains(&it)))
-        .collect()
 }
 
 impl<'a> Sink<'a> {

@@ -1,19 +1,24 @@
 //! Recognises the documented ways to change a version that cannot open the old data.
 
-use catalog::internal::{DataDirectory, matches_pattern};
+use catalog::internal::{DataDirectory, matches_pattern, split_image};
 use ecow::{EcoString, eco_format};
-use kubeapi::internal::workload::{Mount, absolute, below, known};
+use kubeapi::internal::workload::{absolute, known};
 use link::internal::{Channel, LinkedContainer};
 use transition::internal::Sides;
 use yaml::Node;
 
+use super::volumes::{kept_mounts, locate, paths_of, store};
 use crate::ChangeSet;
-use crate::checks::updates::kept_mounts;
 use crate::query::setting;
 
 /// Whether a container has a setting, or a tool of that name runs on its volume. A `word` of the
 /// form `NAME=value` requires that value.
-pub(super) fn mentions(change: &ChangeSet<'_>, server: &LinkedContainer<'_>, word: &str) -> bool {
+pub(super) fn mentions(
+    change: &ChangeSet<'_>,
+    servers: Sides<&LinkedContainer<'_>>,
+    word: &str,
+) -> bool {
+    let server = servers.head;
     if let Some((name, value)) = word.split_once('=')
         && let Some(actual) = setting::value(server, name)
     {
@@ -22,8 +27,21 @@ pub(super) fn mentions(change: &ChangeSet<'_>, server: &LinkedContainer<'_>, wor
     if let Some(value) = setting::value(server, word) {
         return known(&value).is_some_and(|it| !it.is_empty() && !it.eq_ignore_ascii_case("false"));
     }
-    if LinkedContainer::all(change.head, server.owner).any(|it| runs(&it, word)) {
+    if runs(server, word) {
         return true;
+    }
+
+    // An init container often stays after its upgrade, and does not perform the next one.
+    let major = change.catalog.major_version(image(server));
+    let is_edited = |helper: &LinkedContainer<'_>| {
+        !LinkedContainer::all(change.base, servers.base.owner).any(|old| is_same(&old, helper))
+    };
+    for helper in LinkedContainer::all(change.head, server.owner) {
+        if runs(&helper, word)
+            && targets(&helper, word, major).unwrap_or_else(|| is_edited(&helper))
+        {
+            return true;
+        }
     }
 
     // A Job that the base has too belongs to an earlier upgrade.
@@ -33,7 +51,45 @@ pub(super) fn mentions(change: &ChangeSet<'_>, server: &LinkedContainer<'_>, wor
             && job.namespace() == server.owner.namespace()
     });
     jobs.flat_map(|job| LinkedContainer::all(change.head, job))
-        .any(|helper| shares_data(&helper, server) && runs(&helper, word))
+        .filter(|helper| shares_data(helper, server) && runs(helper, word))
+        .any(|helper| targets(&helper, word, major) != Some(false))
+}
+
+fn image<'a>(container: &LinkedContainer<'a>) -> &'a str {
+    container
+        .container
+        .node
+        .str_at(&["image"])
+        .unwrap_or_default()
+}
+
+/// Whether the image of a tool upgrades to a major version, as `18-alpine` and `17-to-18` do to 18.
+/// Returns `None` for another image, or if a version is not known.
+fn targets(helper: &LinkedContainer<'_>, tool: &str, major: Option<u64>) -> Option<bool> {
+    let (repository, tag) = split_image(image(helper));
+    if !repository.contains(tool) {
+        return None;
+    }
+
+    let version = tag.rsplit("-to-").next()?.split('-').next()?;
+    match version.split('.').collect::<Vec<_>>()[..] {
+        [target] | [target, _] => Some(target.parse::<u64>().ok()? == major?),
+        // Three numbers are a release of the tool itself.
+        _ => None,
+    }
+}
+
+/// Whether two containers have the same image, settings and scripts.
+fn is_same(old: &LinkedContainer<'_>, new: &LinkedContainer<'_>) -> bool {
+    let values = |container: &LinkedContainer<'_>| {
+        Vec::from_iter(
+            container
+                .settings()
+                .iter()
+                .map(|it| it.value.text().cloned()),
+        )
+    };
+    image(old) == image(new) && values(old) == values(new)
 }
 
 /// Whether the image, the command or a script of a container has a word outside comments.
@@ -44,8 +100,7 @@ fn runs(container: &LinkedContainer<'_>, word: &str) -> bool {
     };
     let settings = container.settings();
     let mut commands = settings.iter().filter(|it| it.channel != Channel::Handler);
-    container.container.node.get("image").is_some_and(has_word)
-        || commands.any(|it| has_word(it.value))
+    image(container).contains(word) || commands.any(|it| has_word(it.value))
 }
 
 fn shares_data(helper: &LinkedContainer<'_>, server: &LinkedContainer<'_>) -> bool {
@@ -71,6 +126,9 @@ pub(super) fn new_directory(
     let old = directory(containers.base, rules.base)?;
     let new = directory(containers.head, rules.head)?;
 
+    // Moving a mount or dropping the setting is more likely a mistake than a migration.
+    let setting = new.setting?;
+
     // Outside a volume, the default is wrong for this image, or the new data would not last.
     let old_location = locate(containers.base, &old.path)?;
     locate(containers.head, &new.path)?;
@@ -82,20 +140,17 @@ pub(super) fn new_directory(
             .iter()
             .any(|it| matches_pattern(it, path))
     };
-    let finds_old_data = paths_of(containers.head, &old_location).iter().any(|path| {
-        // Dropping the setting alone is more likely a mistake than a migration.
-        *path == new.path
-            || *path == old.path && !new.is_explicit
-            || is_searched(path) && is_searched(&new.path)
-    });
-    (!finds_old_data).then_some(new.path)
+    let finds_old_data = paths_of(containers.head, &old_location)
+        .iter()
+        .any(|path| *path == new.path || is_searched(path) && is_searched(&new.path));
+    (!finds_old_data).then_some(setting)
 }
 
 /// The directory in which a container has its data.
 struct Directory {
     path: EcoString,
-    /// Whether a setting names it.
-    is_explicit: bool,
+    /// The value of the setting that names it, as written.
+    setting: Option<EcoString>,
 }
 
 /// Returns `None` if Git does not show the directory.
@@ -105,7 +160,7 @@ fn directory(container: &LinkedContainer<'_>, rule: &DataDirectory) -> Option<Di
             let path = known(&value).filter(|it| it.starts_with('/') && !it.contains('$'))?;
             return Some(Directory {
                 path: absolute(path),
-                is_explicit: true,
+                setting: Some(path.into()),
             });
         }
         if container.has_variable(name) == Some(true) {
@@ -114,43 +169,7 @@ fn directory(container: &LinkedContainer<'_>, rule: &DataDirectory) -> Option<Di
     }
 
     Some(Directory {
-        path: absolute(&rule.default),
-        is_explicit: false,
+        path: absolute(rule.default.as_ref()?),
+        setting: None,
     })
-}
-
-/// Returns the claim or the path of the persistent volume behind a mount.
-fn store<'a>(container: &LinkedContainer<'a>, mount: &'a Mount) -> Option<&'a str> {
-    // A mount without a volume refers to one of `volumeClaimTemplates`.
-    let Some(volume) = container.pod.volume(mount) else {
-        return Some(&mount.volume);
-    };
-    let path = |kind| volume.node.path(&[kind, "path"]);
-    known(volume.claim().or(path("hostPath")).or(path("nfs"))?)
-}
-
-/// Returns the name of a mount's storage, followed by the directory in it.
-fn root<'a>(container: &LinkedContainer<'a>, mount: &'a Mount) -> Option<EcoString> {
-    let inner = mount.node.str_at(&["subPath"]).unwrap_or_default();
-    Some(absolute(&eco_format!(
-        "{}/{inner}",
-        store(container, mount)?
-    )))
-}
-
-/// Converts a path in a container to a location below a [`root`].
-fn locate(container: &LinkedContainer<'_>, path: &str) -> Option<EcoString> {
-    let (mount, rest) = container.container.mount_of(path)?;
-    Some(eco_format!("{}{rest}", root(container, mount)?))
-}
-
-/// Returns the paths at which a container has a location.
-fn paths_of(container: &LinkedContainer<'_>, location: &str) -> Vec<EcoString> {
-    let mounts = container.container.mounts.iter();
-    mounts
-        .filter_map(|mount| {
-            let rest = below(location, &root(container, mount)?)?;
-            Some(eco_format!("{}{rest}", mount.path))
-        })
-        .collect()
 }

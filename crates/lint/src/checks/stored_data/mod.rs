@@ -3,13 +3,15 @@
 mod migration;
 mod stated;
 mod unknown_program;
+mod volumes;
 
 use catalog::internal::{Compatibility, ProgramChange, ProgramImage, VersionConflict};
 use ecow::EcoString;
 use transition::internal::{ImageUpdate, Sides, replaces_pods};
 
+pub(crate) use self::volumes::kept_mounts;
 use crate::ChangeSet;
-use crate::checks::updates::{containers, kept_mounts};
+use crate::checks::updates::containers;
 use crate::message::{Message, message};
 
 /// What a new image means for stored data. Each message is a sentence without its subject.
@@ -20,6 +22,8 @@ pub(crate) enum Concern {
     Remark(Message),
     /// The tags do not show a version on which the data depends.
     HiddenVersion(Message),
+    /// The program avoids a conflict by starting without its data.
+    NewDirectory(Message),
 }
 
 /// The wording of a warning.
@@ -59,30 +63,28 @@ pub(crate) fn concern(change: &ChangeSet<'_>, update: &ImageUpdate) -> Option<Co
         reference,
         stated: updates.description(reference).map(|it| &it.versions),
     });
+    let containers = Sides {
+        base: &old,
+        head: &new,
+    };
     let keeps_volume = !kept_mounts(&old, &new).is_empty();
     let compatibility = change.catalog.compatibility(ProgramChange {
         old: images.base,
         new: images.head,
         keeps_volume,
-        mentions: &|word| migration::mentions(change, &new, word),
+        mentions: &|word| migration::mentions(change, containers, word),
     });
 
     match compatibility {
-        Compatibility::Conflict(conflict) => {
-            let containers = Sides {
-                base: &old,
-                head: &new,
-            };
-            Some(
-                match migration::new_directory(change, containers, references) {
-                    Some(directory) => Concern::Remark(message!(
-                        "goes {} with the new data directory `{directory}`",
-                        conflict.step
-                    )),
-                    None => Concern::Conflict(conflict.into()),
-                },
-            )
-        }
+        Compatibility::Conflict(conflict) => Some(
+            match migration::new_directory(change, containers, references) {
+                Some(directory) => Concern::NewDirectory(message!(
+                    "goes {} with the new data directory `{directory}`",
+                    conflict.step
+                )),
+                None => Concern::Conflict(conflict.into()),
+            },
+        ),
         Compatibility::UnknownVersion(name) => Some(Concern::HiddenVersion(message!(
             "may get a version of {name} that cannot open its data: the images do not show both versions"
         ))),

@@ -30,7 +30,10 @@ pub(super) fn concern(
     let names = references.map(|it| split_image(it).0.rsplit('/').next().unwrap_or_default());
     let (step, is_serious) = if names.base != names.head {
         let step = message!("goes from the image `{}` to `{}`", names.base, names.head);
-        (step, !is_renamed(names, tags))
+        (
+            step,
+            !is_renamed(names, tags) || changes_major_version(tags),
+        )
     } else if Size::between(tags.base, tags.head) == Size::Downgrade {
         let step = message!("goes back from `{}` to `{}`", tags.base, tags.head);
         (step, leaves_major_version(tags))
@@ -57,6 +60,12 @@ fn is_renamed(names: Sides<&str>, tags: Sides<&str>) -> bool {
     let versions = tags.map(version_numbers).both();
     let keeps_version = versions.is_some_and(|it| it.base.len() > 1 && it.base == it.head);
     keeps_version || names.base.contains(names.head) || names.head.contains(names.base)
+}
+
+/// Whether the first numbers differ. A new name must not hide that, as in `postgres-custom:18`.
+fn changes_major_version(tags: Sides<&str>) -> bool {
+    let versions = tags.map(version_numbers).both();
+    versions.is_some_and(|it| it.base.first() != it.head.first())
 }
 
 /// Whether a downgrade undoes a major version, which is when programs convert their data.

@@ -37,8 +37,11 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
 
     for update in change.image_updates() {
         if let Some(workload) = change.head.deployed(update.object)
-            && let Some(Concern::Remark(remark) | Concern::HiddenVersion(remark)) =
-                stored_data::concern(change, update)
+            && let Some(
+                Concern::Remark(remark)
+                | Concern::HiddenVersion(remark)
+                | Concern::NewDirectory(remark),
+            ) = stored_data::concern(change, update)
         {
             let message = message!("{} {remark}", phrases::object(workload.identity()));
             sink.report_image(workload, update, message)

@@ -9,7 +9,7 @@ use transition::internal::{ImageDescription, ImageUpdate, Sides, Updates};
 use yaml::Node;
 
 use crate::checks::stored_data;
-use crate::checks::updates::{containers, kept_mounts};
+use crate::checks::updates::containers;
 use crate::message::message;
 use crate::query::platforms::lacks_platform;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
@@ -142,7 +142,7 @@ fn mismatches(
                 base: old_image,
                 head: image,
             },
-            kept_mounts: kept_mounts(old_container, &container),
+            kept_mounts: stored_data::kept_mounts(old_container, &container),
         };
 
         // If the old image ran in spite of it, a webhook sets the user.

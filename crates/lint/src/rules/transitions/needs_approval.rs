@@ -7,8 +7,8 @@ use rustc_hash::FxHashSet;
 use transition::internal::{EditedFile, may_hold_data};
 
 use crate::checks::removal::data;
-use crate::checks::stored_data::{self, Concern};
-use crate::checks::updates::{self, Update, containers, kept_mounts};
+use crate::checks::stored_data::{self, Concern, kept_mounts};
+use crate::checks::updates::{self, Update, containers};
 use crate::message::message;
 use crate::query::connections::{self, ConnectionChange, Shift};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
@@ -73,10 +73,7 @@ fn reasons(change: &ChangeSet<'_>, update: &Update) -> Vec<&'static str> {
             _ if risks_data => reasons.push("is a downgrade on stored data"),
             Some(_) if is_other_image => reasons.push("replaces another image"),
             Some(size) => reasons.push(describe(size)),
-            None if hides_version(change, update) => {
-                reasons.push("may be a major version on stored data")
-            }
-            None => {}
+            None => reasons.extend(risk_to_data(change, update)),
         }
     }
 
@@ -142,16 +139,15 @@ fn keeps_data(change: &ChangeSet<'_>, update: &Update) -> bool {
         .any(|(old, new)| old.is_some_and(|old| !kept_mounts(&old, &new).is_empty()))
 }
 
-/// Whether the tag of an image does not show a version on which its data depends.
-fn hides_version(change: &ChangeSet<'_>, update: &Update) -> bool {
+/// Returns a reason in the stored data to hold an update of an allowed size.
+fn risk_to_data(change: &ChangeSet<'_>, update: &Update) -> Option<&'static str> {
     let images = change.image_updates().iter();
     images
         .filter(|image| Some(image.object) == update.object && image.span == update.span)
-        .any(|image| {
-            matches!(
-                stored_data::concern(change, image),
-                Some(Concern::HiddenVersion(_))
-            )
+        .find_map(|image| match stored_data::concern(change, image)? {
+            Concern::HiddenVersion(_) => Some("may be a major version on stored data"),
+            Concern::NewDirectory(_) => Some("leaves its data in the old directory"),
+            Concern::Conflict(_) | Concern::Remark(_) => None,
         })
 }
 

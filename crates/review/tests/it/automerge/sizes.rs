@@ -76,6 +76,21 @@ fn no_rule_allows_an_older_or_another_image_on_stored_data() {
 }
 
 #[test]
+fn an_allowed_update_is_held_if_its_version_names_the_data_directory() {
+    let images = [
+        "getmeili/meilisearch:v1.30.0",
+        "getmeili/meilisearch:v1.30.1",
+    ];
+    let setting =
+        "env: [{name: MEILI_DB_PATH, value: '/var/lib/postgresql/data/«v1.30.0|v1.30.1»'}]";
+    let files = update(images, true, "").replace(
+        "volumeMounts:",
+        &format!("{setting}\n          volumeMounts:"),
+    );
+    assert_held(&files, "leaves its data in the old directory");
+}
+
+#[test]
 fn an_allowed_update_does_not_release_the_same_step_of_something_else() {
     let allowed = update(
         ["shop:17", "shop:18"],
