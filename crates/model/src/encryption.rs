@@ -9,4 +9,6 @@ pub struct Recipients {
     pub groups: Vec<Vec<EcoString>>,
     /// The number of shares that decryption requires.
     pub threshold: usize,
+    /// The values that are encrypted for them: each initialization vector, with the keys above it.
+    pub values: Vec<(EcoString, EcoString)>,
 }

@@ -449,7 +449,9 @@ impl Builder<'_> {
             if let Some(sops::Damage { message, span }) = inspection.damage {
                 self.fail_decryption(eco_format!("failed to decrypt {identity}: {message}"), span);
                 node.remove("sops");
+                sops::mark_undecrypted_data(&mut node);
             } else if let Some(span) = inspection.ciphertext {
+                self.failed |= sops::mark_undecrypted_data(&mut node);
                 self.problems.push(Problem::EncryptedWithoutDecryption {
                     object: identity,
                     span,

@@ -7,6 +7,7 @@ mod approvals;
 mod automerge;
 mod commits;
 mod crds;
+mod encryption;
 mod faults;
 mod fixture;
 mod flux_versions;

@@ -143,10 +143,18 @@ fn dotenv(text: &str, name: &str, markers: &mut Markers) -> String {
 }
 
 /// Converts a dotenv file to a mapping with a `sops` block, whose lists are flattened in the file.
-fn dotenv_document(text: &str) -> Node {
+pub(super) fn dotenv_document(text: &str) -> Node {
     let (mut values, mut block) = (Vec::new(), Vec::new());
+    let mut age = Vec::new();
     let lines = text.lines().filter(|line| !line.starts_with('#'));
     for (key, value) in lines.filter_map(|line| line.split_once('=')) {
+        if key.starts_with("sops_age__") && key.ends_with("__map_enc") {
+            age.push(Node::map([(
+                "enc",
+                Node::string(value.replace("\\n", "\n")),
+            )]));
+        }
+
         let value = Node::string(value);
         match key
             .strip_prefix("sops_")
@@ -156,6 +164,11 @@ fn dotenv_document(text: &str) -> Node {
             Some((field, None)) => block.push((field, value)),
             None => values.push((key, value)),
         }
+    }
+
+    if !age.is_empty() {
+        block.retain(|(field, _)| *field != "age");
+        block.push(("age", Node::seq(age)));
     }
     Node::map([("sops", Node::map(block))].into_iter().chain(values))
 }

@@ -10,6 +10,7 @@ use gostd::time::Time;
 use rustc_hash::FxHashMap;
 use yaml::{Node, SourceMap, Span, Step};
 
+use super::age;
 use super::format::is_value;
 
 /// The fields of the `sops` block that hold the encrypted data key.
@@ -73,6 +74,8 @@ pub(super) fn inspect(document: &Node) -> Inspection {
         Err("lists no key (\"No keys found in file\")")
     } else if mac.is_some() && !has_timestamp(block) {
         Err("has no valid `lastmodified` (\"parsing time\")")
+    } else if mac.is_some() && has_only_damaged_keys(block) {
+        Err("has a truncated or garbled `enc` for each age key (\"cannot get sops data key\")")
     } else {
         Selection::read(block)
     };
@@ -88,6 +91,42 @@ pub(super) fn inspect(document: &Node) -> Inspection {
             ciphertext: None,
         },
     }
+}
+
+fn has_only_damaged_keys(block: &Node) -> bool {
+    KEY_SOURCES.into_iter().all(|source| {
+        let mut keys = block.get(source).into_iter().flat_map(Node::items);
+        keys.all(|key| source == "age" && key.str_at(&["enc"]).is_some_and(age::is_damaged))
+    })
+}
+
+/// Returns the initialization vector of each value, with the keys that SOPS authenticates with it.
+pub(super) fn authenticated_paths(document: &Node) -> Vec<(EcoString, EcoString)> {
+    let mut found = Vec::new();
+    let Some(mac) = document
+        .str_at(&["sops", "mac"])
+        .and_then(initialization_vector)
+    else {
+        return found;
+    };
+
+    document.each_scalar(&mut |path, value| {
+        // Only a sample repeats the vector of its MAC.
+        if let Some(vector) = value.as_str().and_then(initialization_vector)
+            && vector != mac
+        {
+            found.push((vector.into(), keys_of(path).join(".").into()));
+        }
+    });
+    found
+}
+
+fn keys_of<'a>(path: &[Step<'a>]) -> Vec<&'a str> {
+    let keys = path.iter().filter_map(|step| match step {
+        Step::Key(key) => Some(*key),
+        Step::Index(_) => None,
+    });
+    keys.collect()
 }
 
 fn has_timestamp(block: &Node) -> bool {
@@ -141,14 +180,7 @@ fn inspect_values(document: &Node, selection: &Selection<'_>, mac: Option<&str>)
     let mut found = Inspection::default();
     let mut seen: FxHashMap<&str, Vec<&str>> = FxHashMap::default();
     document.each_scalar(&mut |path, value| {
-        let keys: Vec<&str> = path
-            .iter()
-            .filter_map(|step| match step {
-                Step::Key(key) => Some(*key),
-                Step::Index(_) => None,
-            })
-            .collect();
-
+        let keys = keys_of(path);
         let text = value.text().map_or("", |text| text.as_str());
         if keys.first() == Some(&"sops") || value.is_null() || text.is_empty() {
             return;

@@ -4,6 +4,7 @@
 //! it decrypts objects and encrypted files in Secret values. This module replaces each
 //! encrypted value with a marker, and preserves names, keys and plaintext.
 
+mod age;
 mod files;
 mod format;
 mod integrity;
@@ -16,7 +17,7 @@ pub(crate) use integrity::Damage;
 pub(crate) use markers::Markers;
 pub(crate) use object::{
     Encrypted, decrypt, decrypted_parts, encrypted, inspect, is_disabled, is_refused,
-    mark_generated,
+    mark_generated, mark_undecrypted_data,
 };
 
 #[cfg(test)]

@@ -164,6 +164,24 @@ pub(crate) fn decrypt(object: &mut Node, name: &str) {
     }
 }
 
+/// Replaces the ciphertexts that remain in a Secret's `data`, and returns whether there are any.
+/// They fail the apply because they are not base64, but encoding them would be no remedy.
+pub(crate) fn mark_undecrypted_data(object: &mut Node) -> bool {
+    if object.str_at(&["kind"]) != Some("Secret") {
+        return false;
+    }
+
+    let mut found = false;
+    let data = object.get_mut("data").and_then(Node::entries_mut);
+    for entry in data.into_iter().flat_map(|data| data.make_mut()) {
+        if let Some(text) = entry.value.text().filter(|it| is_ciphertext(it)).cloned() {
+            replace_with_marker(&mut entry.value, &text);
+            found = true;
+        }
+    }
+    found
+}
+
 /// Simulates decryption of a Secret's value, if that is an encrypted file.
 fn decrypted_file(value: &Node) -> Option<String> {
     let bytes = decoded(value)?;

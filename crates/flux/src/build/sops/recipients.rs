@@ -6,7 +6,8 @@ use ecow::EcoString;
 use model::internal::Recipients;
 use yaml::{FileId, Limits, Node, Step};
 
-use super::format::Format;
+use super::format::{Format, dotenv_document};
+use super::integrity::authenticated_paths;
 
 /// The fields that identify a key of each type. Azure grants access to all versions of a key.
 const IDENTIFIERS: [(&str, &[&str]); 7] = [
@@ -28,7 +29,10 @@ pub(super) fn of_document(document: &Node) -> Option<Recipients> {
     document.get("sops")?.each_scalar(&mut |path, value| {
         block.add(path, value.text().map_or("", |text| text.as_str()));
     });
-    block.finish()
+    Some(Recipients {
+        values: authenticated_paths(document),
+        ..block.finish()?
+    })
 }
 
 /// Like [`of_document`], for an encrypted file.
@@ -39,7 +43,10 @@ pub(super) fn of_file(format: Format, text: &str) -> Option<Recipients> {
             of_document(documents.first()?)
         }
         Format::Json | Format::Binary => of_document(&yaml::from_json(text, FileId::NONE).ok()?),
-        Format::Dotenv => of_lines(text.lines().filter_map(|line| line.strip_prefix("sops_"))),
+        Format::Dotenv => Some(Recipients {
+            values: authenticated_paths(&dotenv_document(text)),
+            ..of_lines(text.lines().filter_map(|line| line.strip_prefix("sops_")))?
+        }),
         Format::Ini => of_lines(text.lines().skip_while(|line| line.trim() != "[sops]")),
     }
 }
@@ -111,6 +118,7 @@ impl<'a> Block<'a> {
         Some(Recipients {
             threshold: threshold.unwrap_or(groups.len()),
             groups,
+            values: Vec::new(),
         })
     }
 }

@@ -14,7 +14,11 @@ use crate::release::compose::{Release, StateReads};
 use crate::support::usage::{Decrypted, Dropped, Usage, VersionDependent};
 
 codec_struct!(ApiQueries { reads });
-codec_struct!(Recipients { groups, threshold });
+codec_struct!(Recipients {
+    groups,
+    threshold,
+    values
+});
 codec_struct!(Decrypted {
     name,
     span,

@@ -46,14 +46,14 @@ impl<'a> Keyring<'a> {
 }
 
 /// An object or file that a component decrypts.
-struct Encrypted<'a> {
-    id: ComponentId,
+pub(super) struct Encrypted<'a> {
+    pub id: ComponentId,
     keyring: Keyring<'a>,
-    input: &'a IgnoredInput,
-    recipients: &'a Recipients,
+    pub input: &'a IgnoredInput,
+    pub recipients: &'a Recipients,
 }
 
-fn encrypted<'a>(linked: &'a Linked<'a>) -> impl Iterator<Item = Encrypted<'a>> {
+pub(super) fn encrypted<'a>(linked: &'a Linked<'a>) -> impl Iterator<Item = Encrypted<'a>> {
     linked.world.ignored_inputs.iter().filter_map(|input| {
         let IgnoredReason::Recipients(recipients) = &input.reason else {
             return None;
@@ -75,6 +75,19 @@ pub(crate) fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         known.entry(file.keyring).or_default().extend(keys);
     }
 
+    let mut reported = BTreeSet::new();
+    for file in encrypted(change.head) {
+        if !known.contains_key(&file.keyring)
+            && let Some(old) = change.earlier_component(file.id).map(Keyring::of)
+            && known.contains_key(&old)
+            && let Some(component) = change.head.world.component(file.id)
+            && let Some(lost) = lost_credentials(change.head, component, &old, &file)
+            && reported.insert(file.id.index())
+        {
+            report_credentials(component, &file, lost, sink);
+        }
+    }
+
     // A rotation changes many files for one reason, so it gets one finding.
     let mut foreign: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for file in encrypted(change.head) {
@@ -87,7 +100,9 @@ pub(crate) fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             continue;
         }
 
-        let Recipients { groups, threshold } = file.recipients;
+        let Recipients {
+            groups, threshold, ..
+        } = file.recipients;
         let is_closed = |group: &&Vec<EcoString>| !group.iter().any(|key| keys.contains(key));
         let closed: Vec<_> = groups.iter().filter(is_closed).collect();
         if groups.len() - closed.len() < *threshold {
@@ -100,6 +115,58 @@ pub(crate) fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         files.sort_by_key(|file| &file.input.name);
         report(change, &files, &missing, &known[keyring], sink);
     }
+}
+
+/// Returns the name of the Secret or ServiceAccount with which a file is no longer decrypted.
+fn lost_credentials<'a>(
+    head: &Linked<'_>,
+    component: &Component,
+    old: &Keyring<'a>,
+    file: &Encrypted<'_>,
+) -> Option<&'a str> {
+    // The credentials of a root are a part of the sync path.
+    if component.parents.is_empty() {
+        return None;
+    }
+
+    let fallback = head.world.flags.of(component).value("sops-age-secret");
+    if old.secret.is_some() && old.secret != file.keyring.secret.or(fallback) {
+        return old.secret;
+    }
+
+    // age needs no identity in a cloud.
+    let mut keys = file.recipients.groups.iter().flatten();
+    if old.service_account == file.keyring.service_account
+        || keys.all(|key| key.starts_with("age1"))
+    {
+        return None;
+    }
+    old.service_account
+}
+
+fn report_credentials(
+    component: &Component,
+    file: &Encrypted<'_>,
+    lost: &str,
+    sink: &mut Sink<'_>,
+) {
+    let message = message!(
+        "`{}` no longer decrypts with `{lost}`, and is not known to have another SOPS key",
+        component.key
+    );
+    let decryption = component.field(&["spec", "decryption"]);
+
+    sink.report([file.id.index()], message)
+        .key(lost)
+        .key("credentials")
+        .severity(Severity::Warning)
+        .evidence(Evidence::Heuristic)
+        .known_status(Some(Status::New))
+        .at(decryption.map_or(component.span(), |it| it.span))
+        .detail("no file of the base is decrypted with its new credentials")
+        .detail("without the key, the Kustomization applies nothing (\"cannot get sops data key\")")
+        .help("restore `spec.decryption`, or give the new credentials the key before you merge")
+        .done();
 }
 
 fn report(

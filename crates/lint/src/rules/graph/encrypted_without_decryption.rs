@@ -6,7 +6,7 @@ use model::{Component, Identity, Problem, State};
 use yaml::Span;
 
 use crate::advice::premise::Premise;
-use crate::checks::encryption::{recipients, sealed};
+use crate::checks::encryption::{moved, recipients, sealed};
 use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -28,6 +28,7 @@ const DECRYPTED_BY_OPERATOR: (&str, &str) = ("isindir.github.com", "SopsSecret")
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     sink.check_change(recipients::check);
+    sink.check_change(moved::check);
     sink.check_change(sealed::check);
 
     for (at, component) in linked.world.components.iter().enumerate() {
