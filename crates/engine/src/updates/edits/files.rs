@@ -6,14 +6,12 @@ use transition::internal::{ChartUpdate, OtherEdit, Sides};
 use vfs::Tree;
 use yaml::{FileId, Node, Span};
 
+use super::flux_release::{FluxUpgrade, is_flux_crd};
 use super::values::{Difference, differences, pair_nodes};
 use super::versions::{self, Replacement, scalar_text};
 use crate::Comparison;
 use crate::review::generators::{Generated, generated_from, is_secret_input};
 use crate::review::is_kustomization;
-
-/// The comment with which `flux install --export` starts its output.
-const FLUX_HEADER: &str = "# Flux Version: ";
 
 /// The edit to one value, or to a whole file.
 pub(super) struct Edit {
@@ -76,7 +74,19 @@ pub(super) fn edits(comparison: &Comparison, trees: Sides<&Tree>, path: &str) ->
 
     let mut found = Vec::new();
     let mut documents = parse(path, texts, file);
-    found.extend(take_flux_upgrade(texts, &mut documents, start));
+    let upgrade = FluxUpgrade::between(texts);
+    if let Some(FluxUpgrade { versions }) = &upgrade {
+        documents.base.retain(|document| !is_flux_crd(document));
+        documents.head.retain(|document| !is_flux_crd(document));
+        found.push(Edit {
+            versions: vec![Replacement {
+                name: "flux".into(),
+                versions: versions.clone(),
+            }],
+            has_other_edits: false,
+            ..Edit::other("upgrades Flux".into(), start)
+        });
+    }
 
     let paired = pair_nodes(documents.as_ref().map(Vec::as_slice));
     if paired.is_reordered {
@@ -93,6 +103,13 @@ pub(super) fn edits(comparison: &Comparison, trees: Sides<&Tree>, path: &str) ->
         let is_secret = is_secret_file || both.head.str_at(&["kind"]) == Some("Secret");
         let manifest = Object::new(both.head.clone()).map(|object| object.identity);
         for difference in differences(both) {
+            if upgrade
+                .as_ref()
+                .is_some_and(|it| it.explains(both.head, &difference))
+            {
+                continue;
+            }
+
             let mut edit = of_value(comparison, &difference);
             edit.is_secret |= is_secret;
             edit.manifest.clone_from(&manifest);
@@ -168,43 +185,6 @@ fn parse(path: &str, texts: Sides<&str>, file: FileId) -> Sides<Vec<Node>> {
 
     // The mapping lets both strings pair up, however much they differ.
     texts.map(|text| vec![Node::map([("", Node::string(text).at(span))])])
-}
-
-/// Removes Flux's own manifests if the change generates them for another version. They are the
-/// content of that update, like the templates of a chart.
-fn take_flux_upgrade(
-    texts: Sides<&str>,
-    documents: &mut Sides<Vec<Node>>,
-    start: Span,
-) -> Option<Edit> {
-    let versions = texts.map(|text| {
-        let mut header = text.lines().take(5);
-        header.find_map(|line| line.strip_prefix(FLUX_HEADER))
-    });
-    let Sides { base, head } = versions.both()?;
-    let versions = versions::replaced_versions(base, head)?.pop()?;
-
-    // Without a new controller, nothing but the labels has a reason to differ.
-    let images = texts.map(|text| {
-        let words = text.split_whitespace();
-        words.filter(|word| word.contains("-controller:"))
-    });
-    if images.base.eq(images.head) {
-        return None;
-    }
-
-    let is_generated = |document: &Node| {
-        document.str_at(&["metadata", "labels", "app.kubernetes.io/part-of"]) == Some("flux")
-    };
-    documents.base.retain(|document| !is_generated(document));
-    documents.head.retain(|document| !is_generated(document));
-
-    let name = "flux".into();
-    Some(Edit {
-        versions: vec![Replacement { name, versions }],
-        has_other_edits: false,
-        ..Edit::other("upgrades Flux".into(), start)
-    })
 }
 
 fn of_value(comparison: &Comparison, difference: &Difference<'_>) -> Edit {

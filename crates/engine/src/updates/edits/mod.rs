@@ -4,6 +4,7 @@
 //! the version in a URL, or unexplained.
 
 mod files;
+mod flux_release;
 pub(super) mod known;
 pub(super) mod values;
 pub(super) mod versions;

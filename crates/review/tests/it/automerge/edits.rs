@@ -153,22 +153,40 @@ fn an_image_outside_a_container_is_looked_up() {
 }
 
 #[test]
-fn a_new_version_of_flux_brings_its_manifests() {
-    let manifests = |version: &str| {
+fn a_new_version_of_flux_brings_only_what_releases_change() {
+    let labels = "labels: {app.kubernetes.io/part-of: flux}";
+    let role = |group: &str| {
         format!(
-            "# Flux Version: «v2.8.0|{version}»\napiVersion: v1\nkind: ConfigMap\n\
-             metadata: {{name: a, namespace: default, labels: {{app.kubernetes.io/part-of: flux}}}}\n\
-             data: {{mode: «a|b», image: 'source-controller:«v1.8.0|v1.8.1»'}}\n"
+            "---\napiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\n\
+         metadata: {{name: flux-view, {labels}}}\n\
+         rules: [{{apiGroups: [source.toolkit.fluxcd.io, {group}], resources: ['*'], verbs: [get]}}]\n"
         )
     };
+    let manifests = |version: &str, rest: &str| {
+        format!("# Flux Version: «v2.8.0|{version}»\n")
+            + &deployment(
+                "a",
+                &["image: registry.example.org/a-controller:«v1.8.0|v1.8.1»"],
+            )
+            + rest
+            + &with_images("", &["a-controller:v1.8.0", "a-controller:v1.8.1"])
+    };
 
-    assert_passes(&manifests("v2.8.1"));
-    assert_held(&manifests("v2.8.1").replace("v1.8.1", "v1.8.0"), NO_UPDATE);
-    assert_held(&manifests("v2.8.0"), NO_UPDATE);
+    let released = role("«|source.extensions.fluxcd.io»");
+    assert_passes(&manifests("v2.8.1", &released));
     assert_held(
-        &(manifests("v2.8.1") + &config_map("b", "mode: «a|b»")),
+        &manifests("v2.8.1", &released).replace("|v1.8.1", "|v1.8.0"),
         NO_UPDATE,
     );
+    assert_held(&manifests("v2.8.0", &released), NO_UPDATE);
+
+    for other in [
+        role("«|apps»"),
+        format!("«|{}»", role("")),
+        config_map(&format!("b, {labels}"), "mode: «a|b»"),
+    ] {
+        assert_held(&manifests("v2.8.1", &other), NO_UPDATE);
+    }
 }
 
 #[test]
