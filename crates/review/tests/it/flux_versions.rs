@@ -472,3 +472,64 @@ fn a_provider_may_identify_its_github_app_by_the_client_id() {
         assert_finding(&text, "FL-R042", expected);
     }
 }
+
+#[test]
+fn a_controller_is_upgraded_with_its_crds() {
+    let crd = |release: &str| {
+        format!(
+            "---\napiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\n\
+         metadata: {{name: buckets.source.toolkit.fluxcd.io, labels: {{app.kubernetes.io/version: v{release}}}}}\n\
+         spec: {{group: source.toolkit.fluxcd.io, scope: Namespaced, names: {{kind: Bucket, plural: buckets}}, \
+         versions: [{{name: v1, served: true, storage: true, schema: {{openAPIV3Schema: {{type: object}}}}}}]}}\n"
+        )
+    };
+
+    let stale = "warning: without the CRDs";
+    for (name, version, release, expected) in [
+        ("source-controller", "1.«5|6».0", "2.5.0", stale),
+        ("helm-controller", "1.«2|3».0", "2.5.0", stale),
+        ("source-controller", "1.«5|6».0", "2.«5|6».0", ""),
+        ("source-controller", "1.«5|6».0", "2.6.0", ""),
+        ("source-controller", "1.6.«0|1»", "2.5.0", ""),
+    ] {
+        assert_finding(
+            &(controller(name, version, "") + &crd(release)),
+            "FL-V016",
+            expected,
+        );
+    }
+}
+
+#[test]
+fn flags_must_fit_together() {
+    for (arguments, is_refused) in [
+        ("'--metrics-addr=:9090'", true),
+        ("--metrics-addr=8081", true),
+        ("'--metrics-addr=:81', '--health-addr=localhost:81'", true),
+        ("'--metrics-addr=:9090', '--storage-addr=:9091'", false),
+        ("--metrics-addr=0", false),
+        ("--leader-election-lease-duration=30s", true),
+        ("--leader-election-renew-deadline=1m", true),
+        ("--leader-election-retry-period=25s", true),
+        (
+            "--leader-election-lease-duration=15s, --leader-election-renew-deadline=10s",
+            false,
+        ),
+        (
+            "--leader-election-lease-duration=1s, --enable-leader-election=false",
+            false,
+        ),
+    ] {
+        let arguments = format!("--enable-leader-election, «|{arguments}»");
+        let expected = if is_refused {
+            "error: refuses the value"
+        } else {
+            ""
+        };
+        assert_finding(
+            &controller("source-controller", "1.6.0", &arguments),
+            "FL-R033",
+            expected,
+        );
+    }
+}

@@ -240,7 +240,7 @@ impl<'a> Parser<'a> {
             "--log-encoding" if !["json", "console"].contains(&value) => {
                 return Some(ArgumentFault::IgnoredValue("`json` or `console`"));
             }
-            _ => return None,
+            _ => super::conflicts::expected_value(self.process, name.strip_prefix("--")?)?,
         };
         Some(ArgumentFault::Invalid(expected))
     }

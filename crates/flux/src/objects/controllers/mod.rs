@@ -2,6 +2,7 @@
 //! the configuration.
 
 pub(crate) mod arguments;
+mod conflicts;
 pub(crate) mod effects;
 mod operator;
 pub(crate) mod table;
@@ -78,6 +79,16 @@ impl Process {
             is_flux: true,
             doubt: None,
         }
+    }
+
+    /// Returns the minor release of Flux 2 to which the image belongs. A version that is newer than
+    /// all known ones counts as the next release.
+    pub fn flux_minor(&self) -> Option<u32> {
+        let program = table::Program::named(self.controller).filter(|_| self.is_flux)?;
+        let version = self.version?;
+        let is_newer = program.first_flux(|known| known > version).is_none();
+        let next = u32::from(model::Versions::NEWEST_FLUX) + 1;
+        program.flux_minor(version).or(is_newer.then_some(next))
     }
 
     fn push(&mut self, text: &str, source: &Node) {

@@ -1,6 +1,7 @@
 //! Checks of the way in which a cluster installs Flux itself.
 
 pub(crate) mod arguments;
+mod crds;
 pub(crate) mod instance;
 pub(crate) mod storage;
 mod tokens;

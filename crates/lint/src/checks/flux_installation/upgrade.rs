@@ -40,6 +40,7 @@ pub(crate) fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     check_support(change, sink);
     check_configured_version(change, sink);
     check_coverage(change, sink);
+    super::crds::check(change, sink);
     super::tokens::check(change, sink);
 }
 
