@@ -348,6 +348,7 @@ pub mod ids {
     pub(crate) const NOT_DECRYPTED: &str = graph::encrypted_without_decryption::RULE.id;
     pub(crate) const PACKAGE_WARNING: &str = graph::package_warning::RULE.id;
     pub(crate) const POD_CANNOT_START: &str = runtime::pod_cannot_start::RULE.id;
+    pub(crate) const PRUNE: &str = transitions::prune::RULE.id;
     pub(crate) const UNDEFINED_VARIABLE: &str = substitution::undefined_variable::RULE.id;
     pub(crate) const UNSUPPORTED_EXPRESSION: &str = substitution::unsupported_expression::RULE.id;
     pub(crate) const UNTRACKED_ADDRESS: &str = runtime::untracked_address::RULE.id;

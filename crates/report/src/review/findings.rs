@@ -133,6 +133,13 @@ fn absorb(first: &mut Item, other: Item) {
     }
     unite(&mut first.components, other.components);
     first.acceptance.absorb(other.acceptance);
+
+    let is_recovery = |note: &String| lint::internal::is_recovery_note(note);
+    if !first.notes.iter().any(is_recovery) {
+        first
+            .notes
+            .extend(other.notes.into_iter().filter(is_recovery));
+    }
     if other.rule != first.rule {
         return;
     }

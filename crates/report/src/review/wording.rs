@@ -330,9 +330,16 @@ impl Item {
             } else {
                 limit
             };
-            footers.extend(lines.iter().take(shown).map(|line| (label, line.clone())));
-            if lines.len() > limit {
-                let more = format!("{} more (`-v` lists them)", lines.len() - shown);
+            let mut hidden = 0;
+            for (index, line) in lines.iter().enumerate() {
+                if index < shown || lint::internal::is_recovery_note(line) {
+                    footers.push((label, line.clone()));
+                } else {
+                    hidden += 1;
+                }
+            }
+            if hidden > 0 {
+                let more = format!("{hidden} more (`-v` lists them)");
                 footers.push((label, more));
             }
         }

@@ -18,5 +18,6 @@ mod roots;
 mod scenarios;
 mod shards;
 mod suppressions;
+mod sync_path;
 mod unreadable;
 mod upgrades;

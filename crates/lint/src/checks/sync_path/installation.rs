@@ -154,7 +154,7 @@ fn sync_objects(sync: &Node, namespace: &str) -> [Value; 2] {
         "Bucket" => json!({"endpoint": field("url"), "bucketName": field("ref")}),
         _ => json!({"url": field("url"), "ref": {"tag": field("ref")}}),
     };
-    source["interval"] = json!("1m");
+    source["interval"] = json!(field("interval").unwrap_or("1m"));
     source["provider"] = json!(field("provider").unwrap_or("generic"));
     if let Some(secret) = field("pullSecret") {
         source["secretRef"] = json!({"name": secret});

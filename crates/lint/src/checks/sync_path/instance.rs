@@ -9,7 +9,7 @@ use super::controller::{is_regular_image, is_regular_update, without_official_re
 use super::edits::{self, FieldEdit};
 use super::installation::Installation;
 use super::members::{HELM_CONTROLLER, KUSTOMIZE_CONTROLLER, SOURCE_CONTROLLER, SyncPath};
-use super::{Hazard, controller, objects};
+use super::{Hazard, controller, objects, polling};
 use crate::message::message;
 use crate::phrases;
 
@@ -69,7 +69,6 @@ fn of_spec(spec: Sides<&Node>, path: &SyncPath<'_>) -> Vec<Hazard> {
 
     for edit in edits::between(spec.base, spec.head) {
         match edit.path.as_slice() {
-            ["sync", "interval"] => {}
             ["sync" | "kustomize", ..] => generating = Some(first_new_item(&edit)),
             ["components"] => hazards.extend(lost_controllers(spec, edit.span)),
             _ if is_harmless(&edit) => {}
@@ -181,10 +180,15 @@ fn of_created_objects(spec: Sides<&Node>, span: Span, path: &SyncPath<'_>) -> Ve
             continue;
         };
 
-        let found = match base.identity.kind.as_str() {
+        let mut found = match base.identity.kind.as_str() {
             "Deployment" => controller::hazards(Sides { base, head }, path),
             _ => objects::hazards(Sides { base, head }),
         };
+        let paths = Sides {
+            base: path,
+            head: path,
+        };
+        found.extend(polling::hazard(Sides { base, head }, paths));
         hazards.extend(found.into_iter().map(|hazard| Hazard {
             action: message!("{} in {name}", hazard.action),
             span,

@@ -14,7 +14,9 @@ mod network;
 pub(crate) mod notes;
 mod objects;
 mod permissions;
-mod recovery;
+mod polling;
+mod quota;
+pub(crate) mod recovery;
 
 use ecow::EcoString;
 use model::Object;
@@ -80,13 +82,19 @@ pub(crate) fn endangered<'a>(
     let mut found = Vec::new();
     for &member in &paths.head.members {
         let hazards = match paths.base.find(&member.object.identity) {
-            Some(base) => of_edit(Sides { base, head: member }, paths, sources),
+            Some(base) => {
+                let sides = Sides { base, head: member };
+                let mut hazards = of_edit(sides, paths, sources);
+                hazards.extend(polling::hazard(sides.map(|it| it.object), paths));
+                hazards
+            }
             None => of_addition(member, change, paths.base),
         };
         found.push((member, hazards));
     }
     found.extend(deletions(change, paths));
     found.extend(permissions::losses(change, paths));
+    found.extend(quota::shortages(change, paths.head));
     found.extend(network::denials(change, paths));
 
     let mut endangered = Vec::new();
@@ -102,12 +110,19 @@ pub(crate) fn endangered<'a>(
             continue;
         }
 
+        let applied = paths.head.rendered(&member.object.identity);
+        let notes = if applied.is_some_and(|it| change.rejected.updates.contains(&it.id)) {
+            recovery::after_rejection()
+        } else {
+            recovery::notes(member, paths, is_certain)
+        };
+
         let owner = change.head.find(&member.owner.home, &member.owner.key);
         endangered.push(Endangered {
             object: member.object,
             owner: owner.unwrap_or(0),
             hazards,
-            notes: recovery::notes(member, paths, is_certain),
+            notes,
         });
     }
     endangered

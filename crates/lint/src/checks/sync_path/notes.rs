@@ -9,7 +9,9 @@ use yaml::{Node, SourceMap, Span};
 
 use super::members::{Member, Role, SyncPath};
 use super::recovery;
-use crate::rules::ids::{DENIED_CONNECTION, NEEDS_APPROVAL, SYNC_PATH};
+use crate::rules::ids::{
+    BUILD_FAILED, DENIED_CONNECTION, IMMUTABLE_CHANGE, NEEDS_APPROVAL, PRUNE, SYNC_PATH,
+};
 use crate::{Detail, Finding, Severity};
 
 /// Completes the classified findings of one entrypoint, before they are grouped. Where another rule
@@ -28,6 +30,12 @@ pub fn explain_reverts(
         head: &SyncPath::new(head),
     };
 
+    let deletes_flux = findings
+        .iter()
+        .filter(|it| it.rule == PRUNE && is_new_fault(it))
+        .filter_map(|it| paths.base.find(it.object.as_ref()?))
+        .any(|member| recovery::is_essential(member, paths.head));
+
     let mut general: Vec<Finding> = findings.extract_if(.., |it| it.rule == SYNC_PATH).collect();
     for finding in findings.iter_mut().filter(|it| is_new_fault(it)) {
         let Some(member) = subject(finding, paths, source_map) else {
@@ -38,10 +46,17 @@ pub fn explain_reverts(
             edit.severity <= finding.severity && has_same_cause(edit, finding, member, paths.head)
         });
         let notes = match same_cause.map(|index| general.remove(index)) {
+            // Restoring this object alone would not be enough.
+            _ if deletes_flux && finding.rule == PRUNE => recovery::after_deletion(),
             Some(edit) => {
                 let details = edit.details.into_iter().map(|detail| detail.message);
                 std::iter::once(edit.message).chain(details).collect()
             }
+            None if finding.rule == IMMUTABLE_CHANGE && finding.severity == Severity::Error => {
+                recovery::after_rejection()
+            }
+            None if finding.rule == BUILD_FAILED => recovery::after_exclusion(member, paths)
+                .unwrap_or_else(|| recovery::notes(member, paths, false)),
             None => recovery::notes(member, paths, false),
         };
 

@@ -1,7 +1,7 @@
 //! States whether a revert would arrive after an object of the path fails, and how to recover.
 
 use ecow::{EcoString, eco_format};
-use model::{Identity, Object};
+use model::{Exclusion, Identity, IgnoredReason, Object};
 use transition::internal::Sides;
 use yaml::Node;
 
@@ -19,6 +19,83 @@ const QUOTED_FIELDS: [&str; 8] = [
     "sourceRef",
 ];
 
+const NO_ARRIVAL: &str = "a revert would not arrive";
+const RECOVERY: &str = "to recover, push the revert and";
+
+/// Whether a note says that a revert is not enough. A short report must not omit it.
+pub fn is_recovery_note(note: &str) -> bool {
+    note.contains(NO_ARRIVAL) || note.starts_with(RECOVERY)
+}
+
+/// Returns the notes for an edit that the API server refuses.
+pub(super) fn after_rejection() -> Vec<EcoString> {
+    vec!["a revert would arrive, because the cluster keeps the old version of this object".into()]
+}
+
+/// Returns the notes for the deletion of a member that [is essential](is_essential).
+pub(super) fn after_deletion() -> Vec<EcoString> {
+    vec![
+        eco_format!("{NO_ARRIVAL}, because this change deletes a part of Flux that it needs"),
+        eco_format!("{RECOVERY} bootstrap Flux again, with its credentials and keys"),
+    ]
+}
+
+/// Whether no commit arrives without a member.
+pub(super) fn is_essential(member: Member<'_>, path: &SyncPath<'_>) -> bool {
+    matches!(
+        member.role,
+        Role::Root | Role::Source | Role::Controller | Role::Instance
+    ) && reason_for_arrival(member, path).is_none()
+}
+
+/// Returns the notes for a root that fails to build because its artifact lacks a path.
+pub(super) fn after_exclusion(
+    root: Member<'_>,
+    paths: Sides<&SyncPath<'_>>,
+) -> Option<Vec<EcoString>> {
+    // If the root is edited too, it may be its new path that was always excluded.
+    let earlier = paths.base.find(&root.object.identity)?;
+    if !root.is_unbuilt
+        || earlier.object.node.str_at(&["spec", "path"])
+            != root.object.node.str_at(&["spec", "path"])
+    {
+        return None;
+    }
+
+    let linked = paths.head.linked;
+    let index = linked.find("", &root.owner.key)?;
+    let exclusion = linked
+        .world
+        .ignored_inputs
+        .iter()
+        .filter(|input| input.components.iter().any(|id| id.index() == index))
+        .find_map(|input| match &input.reason {
+            IgnoredReason::Excluded(exclusion) => Some(exclusion),
+            _ => None,
+        })?;
+    let field = match exclusion {
+        Exclusion::SparseCheckout => "sparseCheckout",
+        Exclusion::SpecIgnore(_) => "ignore",
+        Exclusion::IgnoreFile { .. } => {
+            return Some(vec![
+                "a revert would arrive, because each commit brings its own ignore files".into(),
+            ]);
+        }
+        _ => return None,
+    };
+
+    let source = root.owner.spec.source()?;
+    Some(vec![
+        eco_format!("{NO_ARRIVAL}, because the source keeps its `spec.{field}`"),
+        eco_format!(
+            "{RECOVERY} restore that field with `kubectl edit {}/{} -n {}`",
+            word(&source.kind).to_lowercase(),
+            word(&source.name),
+            word(&source.namespace)
+        ),
+    ])
+}
+
 /// Returns the notes for a finding about a member. `is_certain` is whether the member fails.
 pub(super) fn notes(
     member: Member<'_>,
@@ -27,6 +104,9 @@ pub(super) fn notes(
 ) -> Vec<EcoString> {
     if is_applied_by_hand(member, paths) {
         return vec!["Flux does not apply this manifest, so this change and its revert each need `kubectl apply -f`".into()];
+    }
+    if paths.head.is_rejected(member.object) {
+        return after_rejection();
     }
     if let Some(reason) = reason_for_arrival(member, paths.head) {
         return vec![eco_format!("a revert would arrive, because {reason}")];
@@ -46,7 +126,7 @@ pub(super) fn notes(
     };
     vec![
         revert.into(),
-        eco_format!("to recover, push the revert and {}", remedy(member, paths)),
+        eco_format!("{RECOVERY} {}", remedy(member, paths)),
     ]
 }
 
@@ -61,9 +141,6 @@ pub(super) fn is_applied_by_hand(member: Member<'_>, paths: Sides<&SyncPath<'_>>
 /// Returns why Flux can apply a revert although a member fails.
 fn reason_for_arrival(member: Member<'_>, path: &SyncPath<'_>) -> Option<EcoString> {
     let (identity, owner) = (&member.object.identity, &member.owner.key);
-    if path.is_rejected(member.object) {
-        return Some("the cluster keeps the old version of this object".into());
-    }
 
     let is_independent = match member.role {
         Role::Root => {
