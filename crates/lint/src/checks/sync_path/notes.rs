@@ -34,7 +34,7 @@ pub fn explain_reverts(
         .iter()
         .filter(|it| it.rule == PRUNE && is_new_fault(it))
         .filter_map(|it| paths.base.find(it.object.as_ref()?))
-        .any(|member| recovery::is_essential(member, paths.head));
+        .any(recovery::is_essential);
 
     let mut general: Vec<Finding> = findings.extract_if(.., |it| it.rule == SYNC_PATH).collect();
     for finding in findings.iter_mut().filter(|it| is_new_fault(it)) {

@@ -41,11 +41,11 @@ pub(super) fn after_deletion() -> Vec<EcoString> {
 }
 
 /// Whether no commit arrives without a member.
-pub(super) fn is_essential(member: Member<'_>, path: &SyncPath<'_>) -> bool {
+pub(super) fn is_essential(member: Member<'_>) -> bool {
     matches!(
         member.role,
         Role::Root | Role::Source | Role::Controller | Role::Instance
-    ) && reason_for_arrival(member, path).is_none()
+    ) && reason_for_arrival(member).is_none()
 }
 
 /// Returns the notes for a root that fails to build because its artifact lacks a path.
@@ -108,7 +108,7 @@ pub(super) fn notes(
     if paths.head.is_rejected(member.object) {
         return after_rejection();
     }
-    if let Some(reason) = reason_for_arrival(member, paths.head) {
+    if let Some(reason) = reason_for_arrival(member) {
         return vec![eco_format!("a revert would arrive, because {reason}")];
     }
 
@@ -139,7 +139,7 @@ pub(super) fn is_applied_by_hand(member: Member<'_>, paths: Sides<&SyncPath<'_>>
 }
 
 /// Returns why Flux can apply a revert although a member fails.
-fn reason_for_arrival(member: Member<'_>, path: &SyncPath<'_>) -> Option<EcoString> {
+fn reason_for_arrival(member: Member<'_>) -> Option<EcoString> {
     let (identity, owner) = (&member.object.identity, &member.owner.key);
 
     let is_independent = match member.role {
