@@ -188,6 +188,7 @@ rules! {
         "FL-R031" suspicious_name,
         "FL-R032" controller_api_skew,
         "FL-R033" pod_cannot_start {
+            is_in_summary: true,
             is_about_value: true,
             superseded_by: Some("FL-X004"),
             blocking: Blocking::IfAwaited,

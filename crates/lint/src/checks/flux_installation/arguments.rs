@@ -12,51 +12,45 @@ use crate::advice::premise::Premise;
 use crate::finding::Subject;
 use crate::message::{Message, message};
 use crate::query::embedded::line_in;
-use crate::{Severity, Sink, Status};
-
-/// The processes that an object defines, or else the configuration.
-type Definition<'a> = (Option<Deployed<'a>>, Vec<Process>);
+use crate::{Severity, Sink};
 
 pub(crate) fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    let is_newest = sink.change().is_some_and(super::upgrade::opens_range);
+    let running = crate::checks::facts::running(linked);
+    let instances = linked.objects_of_kind(super::OPERATOR_GROUP, "FluxInstance");
+    for object in running.chain(instances.filter(|it| it.cluster().is_empty())) {
+        check_processes(
+            linked,
+            Some(object),
+            &processes_of_object(object.object),
+            sink,
+        );
+    }
+    for (release, values) in super::unrendered_releases(linked) {
+        check_processes(linked, Some(release), &processes_of_values(values), sink);
+    }
 
-    for (owner, processes) in definitions(linked) {
-        // The shards of a FluxInstance share its patches.
-        let mut seen = FxHashSet::default();
-        for process in &processes {
-            for bad in process.check(linked.world, is_newest) {
-                if seen.insert((process.controller, bad.name)) {
-                    report(owner, process.controller, &bad, sink);
-                }
+    let configured = configured_processes(&linked.config.controllers.args);
+    check_processes(linked, None, &configured, sink);
+}
+
+/// Checks the processes that an object defines, or else the configuration.
+fn check_processes(
+    linked: &Linked<'_>,
+    owner: Option<Deployed<'_>>,
+    processes: &[Process],
+    sink: &mut Sink<'_>,
+) {
+    let is_newest = !processes.is_empty() && sink.change().is_some_and(super::upgrade::opens_range);
+
+    // The shards of a FluxInstance share its patches.
+    let mut seen = FxHashSet::default();
+    for process in processes {
+        for bad in process.check(linked.world, is_newest) {
+            if seen.insert((process.controller, bad.name)) {
+                report(owner, process.controller, &bad, sink);
             }
         }
     }
-}
-
-fn definitions<'a>(linked: &'a Linked<'a>) -> Vec<Definition<'a>> {
-    let running = crate::checks::facts::running(linked);
-    let instances = linked.objects_of_kind(super::OPERATOR_GROUP, "FluxInstance");
-
-    let mut found = Vec::new();
-    for object in running.chain(instances.filter(|it| it.cluster().is_empty())) {
-        found.push((Some(object), processes_of_object(object.object)));
-    }
-    for (release, values) in super::unrendered_releases(linked) {
-        found.push((Some(release), processes_of_values(values)));
-    }
-    found.push((None, configured_processes(&linked.config.controllers.args)));
-    found
-}
-
-/// Whether a revision has a finding for a flag or gate of a controller.
-fn is_reported_in(linked: &Linked<'_>, controller: &str, name: &str) -> bool {
-    let definitions = definitions(linked);
-    definitions
-        .iter()
-        .flat_map(|(_, processes)| processes)
-        .filter(|process| process.controller == controller)
-        .flat_map(|process| process.check(linked.world, false))
-        .any(|bad| bad.name == name)
 }
 
 fn report(
@@ -80,12 +74,6 @@ fn report(
         _ => (Severity::Error, "refused"),
     };
 
-    // A review omits other infos, but this argument may stop the controller.
-    let is_newly_unchecked = bad.fault == ArgumentFault::Unchecked
-        && sink
-            .change()
-            .is_some_and(|change| !is_reported_in(change.base, controller, bad.name));
-
     let (message, help) = describe(controller, bad);
     let finding = match owner {
         Some(object) => sink.report_object(object, message),
@@ -96,7 +84,6 @@ fn report(
         .key(bad.name)
         .key(effect)
         .severity(severity)
-        .status(is_newly_unchecked.then_some(Status::Transition))
         .at(line.unwrap_or(source.span))
         .about(Subject::Part(bad.name.into()))
         .details((severity == Severity::Error).then(|| symptom(bad)))
