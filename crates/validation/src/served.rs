@@ -262,11 +262,15 @@ fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Un
             },
             Some("the API server may enable it with `--runtime-config`".to_owned()),
         ),
-        Availability::NoSuchVersion { replacement } => (
-            format!("{uses} is not a version of this kind"),
-            migrate(replacement),
-            None,
-        ),
+        Availability::NoSuchVersion { replacement } => {
+            let doubt = may_have_graduated(api_version, kind, cluster.flux)
+                .then(|| format!("fluxlint lacks this CRD of Flux {}", cluster.flux));
+            (
+                format!("{uses} is not a version of this kind"),
+                migrate(replacement),
+                doubt,
+            )
+        }
         Availability::NoSuchKind { nearest } if !is_external(cluster, group) => {
             field = "kind";
             correction = nearest.map(|near| Correction::new(Site::Value, kind, &near).among([]));
@@ -294,6 +298,12 @@ fn by_release(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Un
         doubt,
         premise,
     })
+}
+
+/// Whether a release of Flux whose CRD is not embedded may have promoted a beta to `api_version`.
+fn may_have_graduated(api_version: &str, kind: &str, release: FluxRelease) -> bool {
+    let beta = schema::Schema::flux(&format!("{api_version}beta1"), kind, release, false);
+    beta.is_some_and(|schema| !schema.is_exact())
 }
 
 fn rule(product: Product) -> RuleId {

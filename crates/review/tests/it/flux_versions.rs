@@ -533,3 +533,20 @@ fn flags_must_fit_together() {
         );
     }
 }
+
+#[test]
+fn an_unknown_crd_may_have_a_stable_version() {
+    let generator = "«|---\napiVersion: source.extensions.fluxcd.io/v1\nkind: ArtifactGenerator\n\
+        metadata: {name: a, namespace: default}\nspec: {}\n»";
+    let components = "components: [source-controller, kustomize-controller, source-watcher]";
+    for (version, expected) in [
+        ("2.9.x", "error: not a version"),
+        ("2.10.x", "warning: not a version"),
+    ] {
+        assert_finding(
+            &(instance_of(version, components) + generator),
+            "FL-G006",
+            expected,
+        );
+    }
+}
