@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use catalog::internal::{StepKind, VersionStep};
 use ecow::EcoString;
 use kubeapi::internal::image::ImageParts;
-use model::{Identity, ObjectId};
+use model::{Identity, ImageRef, ObjectId};
 use transition::Compared;
 use transition::internal::Updates;
 
@@ -40,10 +40,16 @@ impl<'a> KnownSteps<'a> {
     fn add_image(&mut self, old: &str, new: &str, object: Option<ObjectId>) {
         let (from, to) = (ImageParts::new(old), ImageParts::new(new));
 
+        // `redis` is short for `docker.io/library/redis`.
+        let [old_url, new_url] = [old, new].map(|image| ImageRef::parse(image).map(|it| it.url));
+        let is_same_address = old_url.is_some() && old_url == new_url;
+
         // A chart may move its images to another registry, but that is nothing for a bot to decide.
         if from.repository == to.repository {
             self.add(old, new, object);
-        } else if VersionStep::of_images(old, new).kind == Some(StepKind::OtherImage) {
+        } else if is_same_address
+            || VersionStep::of_images(old, new).kind == Some(StepKind::OtherImage)
+        {
             self.add(old, new, object);
             self.add(from.repository, to.repository, object);
         }

@@ -236,3 +236,23 @@ fn a_date_a_vlan_and_a_link_to_a_manual_are_no_versions() {
         plain_review(&repository(&(manifest + &settings))).assert(Verdict::Check, true);
     }
 }
+
+#[test]
+fn the_full_name_of_an_image_is_no_other_registry() {
+    let change = |image: &str, described: &[&str]| {
+        deployment("web", &[&format!("image: {image}")])
+            + &with_images("", described).replace("registry.example.org", "docker.io")
+    };
+
+    assert_passes(&change(
+        "«|docker.io/library/»web:1.4.0",
+        &["library/web:1.4.0"],
+    ));
+    assert_passes(&change(
+        "«docker.io/|»shop/web:«1.4.0|1.4.1»",
+        &["shop/web:1.4.0", "shop/web:1.4.1"],
+    ));
+
+    let moved = change("«example.org/|»shop/web:1.4.0", &["shop/web:1.4.0"]);
+    review(&repository(&moved), automerge()).says(NO_UPDATE);
+}
