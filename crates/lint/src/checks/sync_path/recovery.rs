@@ -55,7 +55,8 @@ pub(super) fn after_exclusion(
 ) -> Option<Vec<EcoString>> {
     // If the root is edited too, it may be its new path that was always excluded.
     let earlier = paths.base.find(&root.object.identity)?;
-    if !root.is_unbuilt
+    if root.role != Role::Root
+        || root.owner.key.name != root.object.identity.name
         || earlier.object.node.str_at(&["spec", "path"])
             != root.object.node.str_at(&["spec", "path"])
     {
