@@ -10,7 +10,7 @@ use testkit::Random;
 use yaml::SourceMap;
 
 use crate::fixture;
-use crate::markdown::documents;
+use crate::markdown::{documents, selected_rules};
 
 #[test]
 fn shuffling_components_and_objects_does_not_change_results() {
@@ -39,7 +39,7 @@ fn shuffling_components_and_objects_does_not_change_results() {
     }
 
     assert!(failures.is_empty(), "\n{}", failures.join("\n"));
-    assert!(runs > 150, "only {runs} runs");
+    assert!(runs > 150 || selected_rules().is_some(), "only {runs} runs");
 }
 
 /// The graph, the deadlocks and the findings, as sorted lines.
