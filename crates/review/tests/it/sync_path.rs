@@ -2,7 +2,7 @@
 
 use review::Verdict;
 
-use crate::fixture::{claim, plain_review, repository};
+use crate::fixture::{claim, config, plain_review, repository};
 
 #[test]
 fn a_long_interval_needs_a_receiver() {
@@ -42,6 +42,9 @@ fn a_filter_is_undone_where_it_is() {
         plain_review(&files.replace("1m,", &format!("1m, «|{filter},»")))
             .says("kubectl edit gitrepository/flux-system");
     }
+
+    // Discovery does not look for this root among ignored files.
+    let files = files + &config("entrypoints: [clusters/main]");
     plain_review(&(files + "=== .sourceignore\n/«docs|clusters»\n")).says("a revert would arrive");
 }
 
