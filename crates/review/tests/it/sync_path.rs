@@ -2,7 +2,7 @@
 
 use review::Verdict;
 
-use crate::fixture::{claim, config, plain_review, repository};
+use crate::fixture::{claim, plain_review, repository};
 
 #[test]
 fn a_long_interval_needs_a_receiver() {
@@ -43,8 +43,8 @@ fn a_filter_is_undone_where_it_is() {
             .says("kubectl edit gitrepository/flux-system");
     }
 
-    // Discovery does not look for this root among ignored files.
-    let files = files + &config("entrypoints: [clusters/main]");
+    // Among ignored files, discovery finds only the root of `flux bootstrap`.
+    let files = files.replace("root.yaml", "flux-system/gotk-sync.yaml");
     plain_review(&(files + "=== .sourceignore\n/«docs|clusters»\n")).says("a revert would arrive");
 }
 
