@@ -13,7 +13,7 @@ use super::references::settings;
 use super::roles::{account, lists};
 use super::{Activity, Inference, Origin, anyone, describe, own_dns_policy};
 use crate::generate::Direction;
-use crate::host::{Host, Hosts};
+use crate::host::{Host, Hosts, hosts};
 use crate::network::{Peer, Reason};
 use crate::selector::{is_known, items};
 use crate::service::Port;
@@ -187,7 +187,7 @@ impl<'c, 'a> Client<'c, 'a> {
         let mut flag = "";
         let handlers = container.handler_commands().flat_map(|(_, words)| words);
         for argument in container.arguments().chain(handlers) {
-            self.scan(flag, argument);
+            self.scan_expanded(flag, argument, container);
             flag = argument
                 .as_str()
                 .filter(|text| text.starts_with('-'))
@@ -206,7 +206,7 @@ impl<'c, 'a> Client<'c, 'a> {
                 let other = container.variables.iter().find(|other| other.name == key)?;
                 other.node.get("value")
             });
-            self.scan(name, value);
+            self.scan_expanded(name, value, container);
         }
 
         if let Some(source) = &variable.source {
@@ -334,6 +334,26 @@ impl<'c, 'a> Client<'c, 'a> {
             self.add_hosts(&found, is_secret, name, stored.value);
         }
         shows_all
+    }
+
+    /// Scans an argument or a variable, which may name the pod's namespace as `$(NAME)`.
+    fn scan_expanded(&mut self, key: &str, value: &Node, container: &Container) {
+        // A generated policy treats such an address as unknown, which allows more.
+        let text = value.as_str().unwrap_or_default();
+        if !self.inference.is_traffic || value.unknown || !text.contains("$(") {
+            return self.scan(key, value);
+        }
+
+        let mut text = text.to_owned();
+        for variable in &container.variables {
+            let field = variable
+                .node
+                .str_at(&["valueFrom", "fieldRef", "fieldPath"]);
+            if field == Some("metadata.namespace") {
+                text = text.replace(&format!("$({})", variable.name), self.namespace());
+            }
+        }
+        self.add_hosts(&hosts(key, &text, false), false, key, value);
     }
 
     fn scan(&mut self, key: &str, value: &Node) {

@@ -90,6 +90,25 @@ fn an_update_that_closes_a_connection_is_held() {
 }
 
 #[test]
+fn an_address_may_take_its_namespace_from_the_pod() {
+    let client = |field: &str| {
+        let variable =
+            format!("env: [{{name: OWN, valueFrom: {{fieldRef: {{fieldPath: {field}}}}}}}]");
+        let arguments = "args: ['--url=http://web.«default|$(OWN)».svc.cluster.local./']";
+        let objects = format!(
+            "{}{}---\napiVersion: v1\nkind: Service\nmetadata: {{name: web, namespace: default}}\n\
+             spec: {{selector: {{app: web}}, ports: [{{port: 80}}]}}",
+            deployment("web", &["image: web:1"]),
+            deployment("client", &["image: client:1", &variable, arguments])
+        );
+        patch_with("templates/web.yaml", &objects)
+    };
+
+    assert_passes(&client("metadata.namespace"));
+    assert_held(&client("metadata.name"), "closes 1 connection");
+}
+
+#[test]
 fn a_new_version_explains_only_the_files_that_its_release_reads() {
     let unused = "=== Chart.yaml\nname: other\nversion: «1.0.0|1.0.1»\n";
     let files = config_map("a", "mode: «a|b»") + &local_release("«1.0.0|1.0.1»") + unused;
