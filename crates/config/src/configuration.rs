@@ -1,12 +1,14 @@
 //! The whole configuration, as fluxlint works with it.
 
 use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
 
 use serde::Deserialize;
 use yaml::{Node, SourceMap};
 
 use crate::decode::Decoder;
 use crate::file::single_document;
+use crate::record::Record;
 use crate::rule_lists::KnownRule;
 use crate::rules::is_rule;
 use crate::{Config, Error, Extensions};
@@ -20,6 +22,8 @@ pub struct Configuration {
     pub(crate) config: Config,
     /// The keys that [`Config`] has no field for.
     pub extensions: Extensions,
+    /// What the cluster has outside Git, if this is the configuration of one entrypoint.
+    pub record: Option<Arc<Record>>,
 }
 
 impl Deref for Configuration {
@@ -58,7 +62,11 @@ impl Configuration {
         config.check_values()?;
         extensions.entrypoints = crate::entrypoint::settings(node)?.into();
 
-        Ok(Configuration { config, extensions })
+        Ok(Configuration {
+            config,
+            extensions,
+            record: None,
+        })
     }
 
     /// Checks the rules that the file names, and turns its rule lists into levels.

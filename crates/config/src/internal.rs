@@ -11,8 +11,14 @@ use crate::Error;
 pub use crate::configuration::Configuration;
 use crate::decode::{Decoder, ONE_OR_MANY};
 use crate::file::single_document;
+pub use crate::record::Record;
 pub use crate::rule_lists::KnownRule;
 pub use crate::updates::{Gated, UpdateSize};
+
+/// The record of what one cluster has outside Git.
+pub mod record {
+    pub use crate::record::*;
+}
 
 /// Parses one of fluxlint's own files, and adds it to `sources`. Returns `None` if it is empty.
 ///

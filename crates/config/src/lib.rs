@@ -26,6 +26,7 @@ pub mod internal;
 mod notices;
 mod policy;
 mod producers;
+mod record;
 mod reference;
 mod repo_source;
 mod rule_lists;
