@@ -1,12 +1,10 @@
 //! Sorts the findings that remain after `init` by what they mean for a running cluster.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 
-use ecow::{EcoString, eco_format};
 use engine::Analysis;
-use link::Linked;
-use link::internal::{Gap, Slip};
-use lint::{Evidence, Finding, Severity};
+use lint::internal::{Scope, scope};
+use lint::{Finding, Severity};
 
 /// The errors and warnings of all entrypoints, without repetitions.
 #[derive(Default)]
@@ -17,6 +15,8 @@ pub struct Triage<'a> {
     pub rebuild_errors: Vec<&'a Finding>,
     /// The errors about something that a running cluster may have.
     pub doubts: Vec<&'a Finding>,
+    /// The errors that only the configuration asks for.
+    pub other_errors: Vec<&'a Finding>,
     /// The warnings.
     pub warnings: Vec<&'a Finding>,
 }
@@ -27,17 +27,17 @@ impl<'a> Triage<'a> {
         let mut triage = Triage::default();
         let mut seen = HashSet::new();
         let source_map = analysis.snapshot().source_map();
-        for (graph, result) in analysis.graphs().iter().zip(analysis.results()) {
-            let typos = typos(graph.linked());
+        for result in analysis.results() {
             for finding in &result.findings {
                 let list = match finding.severity {
                     Severity::Info => continue,
                     Severity::Warning => &mut triage.warnings,
-                    _ if finding.rebuild_only || finding.evidence == Evidence::Advice => {
-                        &mut triage.rebuild_errors
-                    }
-                    _ if is_doubtful(finding, &typos) => &mut triage.doubts,
-                    Severity::Error => &mut triage.defects,
+                    Severity::Error => match scope(finding) {
+                        Scope::Defect => &mut triage.defects,
+                        Scope::Rebuild => &mut triage.rebuild_errors,
+                        Scope::Unproven | Scope::Outside => &mut triage.doubts,
+                        Scope::Other => &mut triage.other_errors,
+                    },
                 };
 
                 // Reports merge the same findings, so that their counts agree.
@@ -62,27 +62,6 @@ impl<'a> Triage<'a> {
 
     /// Returns the number of errors, as `check` counts them.
     pub fn errors(&self) -> usize {
-        self.defects.len() + self.rebuild_errors.len() + self.doubts.len()
+        self.defects.len() + self.rebuild_errors.len() + self.doubts.len() + self.other_errors.len()
     }
-}
-
-fn is_doubtful(finding: &Finding, typos: &BTreeSet<EcoString>) -> bool {
-    if finding.cause.as_ref().is_some_and(|it| typos.contains(it)) {
-        return false;
-    }
-    lint::internal::needs_empty_cluster(finding)
-        || finding.external.is_some()
-        || finding.members.iter().any(|member| member.is_external)
-}
-
-/// Returns the missing resources with a misspelt name, as [`Finding::cause`] names them.
-fn typos(linked: &Linked<'_>) -> BTreeSet<EcoString> {
-    let mut typos = BTreeSet::new();
-    for import in &linked.imports {
-        let missing = link::internal::missing(linked, import);
-        if missing.is_some_and(|missing| matches!(missing.gap, Gap::Slip(Slip::Typo(_)))) {
-            typos.insert(eco_format!("{}", import.place.item));
-        }
-    }
-    typos
 }

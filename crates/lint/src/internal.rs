@@ -11,13 +11,13 @@ pub use crate::checks::values::unread_help;
 pub use crate::compat::former::{FirstError, Former, former, with_former_root};
 pub use crate::compat::message::{message_of, rename_kustomizations};
 pub use crate::compat::placement::{is_at_removed_line, origin, other_locations, place};
-pub use crate::compat::record::{affected, near_misses, proposals};
+pub use crate::compat::record::{affected, near_misses, outside_resource, proposals};
 pub use crate::compat::secrets::{hashable, hashable_source};
-pub use crate::finding::{Affected, Fixability, Proposal, Subject};
+pub use crate::finding::{Affected, Fixability, OutsideResource, Proposal, Subject};
 pub use crate::framework::grouping::group_all;
 pub use crate::framework::package_advice::{adapt_groups_to_packages, adapt_to_packages};
 pub use crate::framework::properties::{
-    Blocking, Missed, Properties, is_cycle, may_block, needs_empty_cluster, properties,
+    Blocking, Missed, Properties, is_cycle, may_block, properties,
 };
 pub use crate::message::{Message, PartKind};
 pub use crate::query::connections::{ConnectionChange, Shift, changes as connection_changes};
@@ -29,6 +29,7 @@ pub use crate::run::chart_values::{LocateValue, ValueQuery};
 pub use crate::run::comment::{commented_rules, has_permanent_comment};
 pub use crate::run::faults::{FailedStep, Fault, faults, forbidden_updates};
 pub use crate::run::runner::{CheckOptions, Checked, check_ungrouped};
+pub use crate::run::scope::{Scope, scope};
 pub use crate::run::selection::default_level;
 pub use crate::run::suppression::{Suppressed, Suppressor};
 pub use catalog::internal::{Size, VersionStep};

@@ -51,12 +51,12 @@ const OF_OBJECT: Properties = Properties {
 
 rules! {
     assertions: ORDINARY {
-        "FL-A001" assertion_failed { blocking: Blocking::Never },
-        "FL-A002" assertion_invalid { blocking: Blocking::Never },
+        "FL-A001" assertion_failed { blocking: Blocking::Never, is_requirement: true },
+        "FL-A002" assertion_invalid { blocking: Blocking::Never, is_requirement: true },
     }
     contracts: ORDINARY {
         "FL-C001" contract_unmet { in_packages: IN_PACKAGES },
-        "FL-C002" contract_invalid { blocking: Blocking::Never },
+        "FL-C002" contract_invalid { blocking: Blocking::Never, is_requirement: true },
     }
     transitions: OF_CHANGE {
         "FL-D001" prune { superseded_by: Some("FL-D013") },

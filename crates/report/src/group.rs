@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use ecow::EcoString;
 use lint::Severity;
-use lint::internal::{Message, PartKind};
+use lint::internal::{Message, PartKind, Scope};
 use model::ComponentKey;
 
 use crate::order::{compare, position};
@@ -18,6 +18,8 @@ pub(crate) struct Group<'a> {
     pub components: Vec<&'a ComponentKey>,
     /// All entrypoints, in order.
     pub entrypoints: Vec<&'a EcoString>,
+    /// The most urgent scope in any entrypoint.
+    pub scope: Option<Scope>,
 }
 
 /// Findings that report the same problem at different locations.
@@ -32,6 +34,12 @@ impl<'a> SimilarFindings<'a> {
     /// Returns the first finding.
     pub fn finding(&self) -> &'a Finding {
         self.first.first
+    }
+
+    /// Returns the most urgent scope of the findings.
+    pub fn scope(&self) -> Option<Scope> {
+        let others = self.others.iter().map(|group| group.scope);
+        others.fold(self.first.scope, Ord::max)
     }
 
     /// Returns the number of findings.
@@ -74,10 +82,12 @@ pub(crate) fn groups(report: &Report) -> Vec<Group<'_>> {
                 first: finding,
                 components: Vec::new(),
                 entrypoints: Vec::new(),
+                scope: None,
             });
         }
 
         if let Some(group) = groups.get_mut(at) {
+            group.scope = group.scope.max(finding.scope);
             group.components.extend(
                 finding
                     .components

@@ -34,6 +34,7 @@ mod merge;
 mod network;
 mod notes;
 mod order;
+mod parts;
 mod resolved;
 mod review;
 mod run;
@@ -67,7 +68,7 @@ pub mod internal {
     pub use crate::text::headlines;
     pub use crate::text::render as text;
     pub use crate::timing::render as timing_text;
-    pub use crate::view::{FixOffer, InitOffer, View};
+    pub use crate::view::{Exit, FixOffer, InitOffer, View};
     pub use crate::wrap::wrap;
     pub use impact::Impact;
 

@@ -7,7 +7,10 @@ use lint::Severity;
 use lint::internal::{Blocking, properties};
 use model::ComponentKind;
 
+use crate::coverage::Coverage;
 use crate::format::{clean, count, duration};
+use crate::group::SimilarFindings;
+use crate::parts;
 use crate::resolved::{Component, Entrypoint, Finding, Report, State};
 use crate::text::severity_style;
 use crate::timing::worst_case;
@@ -25,6 +28,7 @@ pub(crate) struct Summary<'a> {
     pub report: &'a Report,
     pub view: &'a View<'a>,
     pub tally: &'a Tally,
+    pub groups: &'a [SimilarFindings<'a>],
     /// The number of distinct assumptions.
     pub assumptions: usize,
     /// The rule of the last error that was printed.
@@ -36,15 +40,19 @@ pub(crate) struct Summary<'a> {
 }
 
 impl Summary<'_> {
-    /// Renders at most four lines.
+    /// Renders at most five lines.
     pub fn render(&self) -> String {
         let next = self.next().map(|next| format!("next: {next}"));
-        let lines = [
-            Some(self.result()),
-            self.not_checked(),
-            self.fixable.clone(),
-            next,
-        ];
+        let mut lines = vec![self.not_checked(), self.fixable.clone(), next];
+        match self.view.exit {
+            Some(exit) => {
+                let answer = parts::answer(self.report, self.groups, self.view);
+                lines.push(parts::failure(self.groups, exit).map(String::from));
+                lines.push(Some(format!("{answer}; {}", self.result())));
+            }
+            None => lines.insert(0, Some(self.result())),
+        }
+
         lines
             .into_iter()
             .flatten()
@@ -67,9 +75,12 @@ impl Summary<'_> {
             _ => severity_style(Severity::Error),
         };
 
-        let totals = self
-            .tally
-            .totals(&self.report.coverage, "no errors, no warnings");
+        // The answer for the running cluster has mentioned the gaps already.
+        let coverage = match self.view.exit {
+            Some(_) => &Coverage::default(),
+            None => &self.report.coverage,
+        };
+        let totals = self.tally.totals(coverage, "no errors, no warnings");
         let mut line = format!("{style}{totals}{style:#}");
         let suppressed = self.report.suppressed();
         if suppressed > 0 {

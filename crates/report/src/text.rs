@@ -15,10 +15,11 @@ use crate::excerpt::quote;
 use crate::format::{abridge, clean};
 use crate::group::{Group, SimilarFindings, similar_groups};
 use crate::notes::cut_between_members;
+use crate::parts::{self, Part};
 use crate::resolved::{Detail, Finding, Inputs, Location, Notice, Report};
 use crate::status::labelled_name;
 use crate::summary::Summary;
-use crate::view::View;
+use crate::view::{Exit, View};
 use crate::wrap::split_headline;
 
 /// The maximum number of names printed from a list.
@@ -98,6 +99,14 @@ pub fn render(report: &Report, options: TextOptions, view: &View<'_>) -> String 
     let groups = similar_groups(report);
     let sizes = groups.iter().map(|group| (group.finding(), group.len()));
     let tally = view.tally(impacts, sizes);
+
+    // A comparison answers for the change, and not for the cluster.
+    let mut view = view.clone();
+    if options.quiet || tally.is_comparison || !parts::apply_to(report) {
+        view.exit = None;
+    }
+    let view = &view;
+
     let mut printer = Printer::new(report, options);
     for notice in &report.notices {
         printer.notice(notice);
@@ -122,7 +131,10 @@ pub fn render(report: &Report, options: TextOptions, view: &View<'_>) -> String 
         (!finding.is_existing(), finding.severity, urgency(finding))
     });
 
-    let has_brief_warnings = printer.findings(&shown);
+    let has_brief_warnings = match view.exit {
+        Some(exit) => printer.parts(report, &shown, view, exit),
+        None => printer.findings(&shown, shown.iter().filter(|it| !is_effect(it)).count()),
+    };
     if options.quiet {
         printer.out.extend(coverage.line().map(|line| line + "\n"));
         return printer.out;
@@ -137,6 +149,7 @@ pub fn render(report: &Report, options: TextOptions, view: &View<'_>) -> String 
         report,
         view,
         tally: &tally,
+        groups: &groups,
         assumptions: assumptions.len(),
         last_error: printer.last_error,
         has_brief_warnings,
@@ -162,6 +175,11 @@ fn urgency(finding: &Finding) -> u8 {
         _ if finding.rebuild_only || finding.members.iter().any(|member| member.is_external) => 1,
         _ => 2,
     }
+}
+
+/// Whether findings are the effects of a change.
+fn is_effect(similar: &SimilarFindings<'_>) -> bool {
+    similar.finding().status == Some(Status::Transition)
 }
 
 /// Groups findings by rule. The groups are in the order of their last findings.
@@ -221,21 +239,63 @@ impl Printer {
         self.out.push('\n');
     }
 
+    /// Prints sorted findings under the headings of their parts, and returns whether a warning was
+    /// abbreviated.
+    fn parts(
+        &mut self,
+        report: &Report,
+        all: &[&SimilarFindings<'_>],
+        view: &View<'_>,
+        exit: Exit,
+    ) -> bool {
+        // The table stands for its warnings, unless the user asks for them or they fail the run.
+        let mut listed = all.to_vec();
+        listed.retain(|similar| {
+            let finding = similar.finding();
+            Part::of(similar) != Part::Outside
+                || view.verbose
+                || view.requested_advice.contains(&finding.rule)
+                || finding.fails(exit.threshold)
+        });
+        let mut has_brief_warnings = listed.len() < all.len();
+
+        for part in Part::ALL {
+            let mut findings = listed.clone();
+            findings.retain(|similar| Part::of(similar) == part);
+            let table = match part {
+                Part::Outside => parts::outside_table(report, view.verbose),
+                _ => String::new(),
+            };
+            if findings.is_empty() && table.is_empty() {
+                continue;
+            }
+
+            if let Some(heading) = part.heading() {
+                let style = Style::new().bold().underline();
+                let _ = writeln!(self.out, "{style}{heading}:{style:#}\n");
+            }
+            has_brief_warnings |= self.findings(&findings, listed.len());
+            self.out += &table;
+            self.end_paragraph();
+        }
+
+        has_brief_warnings
+    }
+
     /// Prints sorted findings, and returns whether a warning was abbreviated.
     ///
     /// The effects of a change are always printed in full. Of many other findings, so is only one
-    /// error per rule.
-    fn findings(&mut self, all: &[&SimilarFindings<'_>]) -> bool {
-        let is_effect =
-            |similar: &&SimilarFindings<'_>| similar.finding().status == Some(Status::Transition);
-        if self.options.verbose || all.iter().filter(|it| !is_effect(it)).count() <= MAX_FULL {
+    /// error per rule. `total` is the number of those in the whole report.
+    fn findings(&mut self, all: &[&SimilarFindings<'_>], total: usize) -> bool {
+        if self.options.verbose || total <= MAX_FULL {
             all.iter().for_each(|similar| self.similar(similar));
             return false;
         }
 
         let mut has_brief_warnings = false;
         for same in all.chunk_by(|a, b| a.finding().severity == b.finding().severity) {
-            let (effects, others): (Vec<_>, Vec<_>) = same.iter().copied().partition(is_effect);
+            let (effects, others): (Vec<_>, Vec<_>) =
+                same.iter().copied().partition(|it| is_effect(it));
             for rule in by_rule(&others) {
                 match rule.split_last() {
                     Some((last, rest)) if last.finding().severity == Severity::Error => {

@@ -25,6 +25,19 @@ pub struct View<'a> {
     pub init: Option<InitOffer>,
     /// Set if the summary counts the findings that `check --fix` would try to fix.
     pub fixes: Option<FixOffer>,
+    /// Set if the text answers for the running cluster, and explains the exit status.
+    pub exit: Option<Exit>,
+    /// Whether `--only` leaves out some rules.
+    pub selects_rules: bool,
+}
+
+/// How a run ends.
+#[derive(Clone, Copy)]
+pub struct Exit {
+    /// Whether the exit status is 1.
+    pub fails: bool,
+    /// The lowest severity that fails the run.
+    pub threshold: Severity,
 }
 
 /// The settings that decide which findings `check --fix` would try to fix.
@@ -55,7 +68,7 @@ pub(crate) enum Fold {
 #[derive(Default)]
 pub(crate) struct Tally {
     /// Whether the run has a base revision.
-    is_comparison: bool,
+    pub is_comparison: bool,
     /// The errors and warnings that the base does not have, including `advice`.
     pub current: Counts,
     existing: Counts,
@@ -177,7 +190,7 @@ impl View<'_> {
         }
 
         if !self.verbose {
-            lines.extend(folded::lines(report));
+            lines.extend(folded::lines(report, self.exit.is_some()));
         }
 
         lines

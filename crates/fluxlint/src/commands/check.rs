@@ -239,6 +239,7 @@ fn selection_view(args: &ReportArgs, verbose: bool, config: &config::Config) -> 
             .map(|rule| rule.id)
             .chain(configured.map(|rule| rule.id))
             .collect(),
+        selects_rules: !args.only.is_empty(),
         fixes: Some(FixOffer {
             names_rules: !args.only.is_empty(),
         }),
@@ -317,6 +318,7 @@ impl Reports<'_> {
                 view: self.view(analysis, format),
                 paths: self.paths,
                 threshold: args.fail_on.severity(),
+                fails: self.fails,
                 shard: self.shard.as_ref(),
                 quiet: self.quiet,
             };

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use engine::Error;
 use lint::Severity;
-use report::internal::{self as formats, Report, View};
+use report::internal::{self as formats, Exit, Report, View};
 use report::{MapPath, ShardResult, TextOptions};
 
 use crate::cli::ReportFormat;
@@ -18,6 +18,8 @@ pub struct Content<'a> {
     pub paths: MapPath<'a>,
     /// The lowest severity that fails the run.
     pub threshold: Severity,
+    /// Whether the exit status is 1.
+    pub fails: bool,
     pub shard: Option<&'a ShardResult>,
     pub quiet: bool,
 }
@@ -43,7 +45,12 @@ impl Content<'_> {
                     quiet: self.quiet,
                     width: width.unwrap_or(TextOptions::default().width),
                 };
-                formats::text(report, options, view)
+                let mut view = view.clone();
+                view.exit = Some(Exit {
+                    fails: self.fails,
+                    threshold: self.threshold,
+                });
+                formats::text(report, options, &view)
             }
             ReportFormat::Json => formats::json(report, self.shard.cloned()),
             ReportFormat::Sarif => formats::sarif(report, paths),

@@ -425,6 +425,7 @@ fn counts(triage: &Triage<'_>) -> String {
     for (list, noun) in [
         (&triage.rebuild_errors, "rebuild-only error"),
         (&triage.doubts, "doubtful error"),
+        (&triage.other_errors, "other error"),
         (&triage.warnings, "warning"),
     ] {
         if !list.is_empty() {

@@ -104,6 +104,7 @@ fn write(merged: &MergedReport, args: &MergeArgs, quiet: bool) -> Result<(), Err
                 view: restored.view(args.verbose),
                 paths: &|file| restored.git_path(file),
                 threshold: args.fail_on.severity(),
+                fails: merged.fails(args.fail_on.severity()),
                 shard: None,
                 quiet,
             }

@@ -32,7 +32,7 @@ fn a_clean_repository_exits_with_0() {
         .success()
         .stderr_eq("")
         .stdout_eq(str![[r#"
-no errors, no warnings; bootstrap: converges
+running cluster: no defect found; no errors, no warnings; bootstrap: converges
 
 "#]]);
 }
@@ -304,7 +304,7 @@ error: cannot read the baseline baseline.json
         .success()
         .stdout_eq("recorded 1 finding in baseline.json\n");
     with(&[]).success().stdout_eq(str![[r#"
-no errors, no warnings (1 suppressed by the baseline); bootstrap: converges
+running cluster: no new defect found; no errors, no warnings (1 suppressed by the baseline); bootstrap: converges
 
 "#]]);
     // New findings are reported. Fixed ones are listed as stale, then removed.

@@ -295,7 +295,7 @@ fn one_run_writes_several_reports() {
     .current_dir(dir.path())
     .assert()
     .success()
-    .stdout_eq("no errors, no warnings; bootstrap: converges\n");
+    .stdout_eq("running cluster: no defect found; no errors, no warnings; bootstrap: converges\n");
 
     assert!(file("q.json").starts_with("[\n"));
     assert!(file("t.txt").starts_with("no errors"));

@@ -37,17 +37,17 @@ fn every_distinct_warning_is_listed_before_the_errors() {
         let headline = format!("warning[FL-G004] missing-namespace: namespace `{namespace}`");
         assert!(warnings.contains(&headline), "{text}");
     }
-    assert_eq!(warnings.lines().count(), 8, "{text}");
+    assert!(!warnings.contains("= help"), "{text}");
     let (_, summary) = errors.rsplit_once("\n\n").unwrap();
-    assert!(summary.starts_with("1 error, 4 warnings; "), "{text}");
+    assert!(summary.contains("; 1 error, 4 warnings; "), "{text}");
     assert!(summary.lines().count() <= 3, "{text}");
 }
 
 #[test]
 fn a_merged_warning_names_all_members() {
     let names = ["alpha", "bravo", "charlie", "delta", "echo", "foxtrot"];
-    let reads = |name| pod(name, &format!("envFrom: [{{secretRef: {{name: {name}}}}}]"));
-    let text = check(&repository(&names.map(reads).concat()), &[]);
+    let repo = repository(&names.map(reader).concat());
+    let text = check(&repo, &["--only", "FL-R001"]);
     assert_eq!(text.matches("warning[FL-R001]").count(), 1, "{text}");
     for name in names {
         assert!(text.contains(&format!("Secret `default/{name}`")), "{text}");
@@ -163,4 +163,147 @@ failed; see out
     run(&["--report", "json=out"]).code(1).stderr_eq("");
     repo.write("cluster/app.yaml", config_map("default"));
     run(&["-o", "out"]).success().stderr_eq("");
+}
+
+/// Returns a Pod that reads a Secret of the same name.
+fn reader(name: &str) -> String {
+    pod(name, &format!("envFrom: [{{secretRef: {{name: {name}}}}}]"))
+}
+
+fn assert_in_order(text: &str, parts: &[&str]) {
+    let mut rest = text;
+    for part in parts {
+        (_, rest) = rest
+            .split_once(part)
+            .unwrap_or_else(|| panic!("no {part:?} in its place:\n{text}"));
+    }
+}
+
+fn assert_answer(text: &str, answer: &str) {
+    let start = format!("running cluster: {answer};");
+    assert!(text.lines().last().unwrap().starts_with(&start), "{text}");
+}
+
+#[test]
+fn the_text_has_three_parts_and_merge_prints_the_same() {
+    let repo = repository(&[config_map("lost"), reader("token"), pod("a", "ports: none")].concat());
+    repo.commit();
+    let text = check(&repo, &[]);
+    assert_in_order(
+        &text,
+        &[
+            "must come from outside Git:\n",
+            "  Namespace  `lost`\n  Secret     `default/token`\n",
+            "`fluxlint externals`",
+            "would stop a rebuild:\n\nerror[FL-G004]",
+            "broken now:\n\nerror[FL-V",
+        ],
+    );
+    assert!(
+        !text.contains("FL-R001") && !text.contains("exit status"),
+        "{text}"
+    );
+    assert_answer(&text, "1 defect");
+
+    check(
+        &repo,
+        &["--shard", "1/1", "--format", "json", "-o", "shard"],
+    );
+    assert_eq!(
+        run_in(&repo, &["merge", "shard", "--format", "text"]).1,
+        text
+    );
+}
+
+#[test]
+fn a_typo_and_a_missing_flux_object_or_file_are_broken_now() {
+    let namespace = "---\n{apiVersion: v1, kind: Namespace, metadata: {name: monitoring}}\n";
+    let (root, _) = ROOT.split_once("---").unwrap();
+    let app = root.replacen("flux-system", "app", 1);
+
+    for (manifests, rule) in [
+        (config_map("monitorign") + namespace, "FL-G004"),
+        (
+            app.replace("./cluster", "./app\n  dependsOn: [{name: database}]"),
+            "FL-G001",
+        ),
+        (app.replace("./cluster", "./nowhere"), "FL-G008"),
+    ] {
+        let repo = repository(&manifests);
+        repo.write("app/app.yaml", config_map("default"));
+        let text = check(&repo, &[]);
+        assert!(
+            text.contains(&format!("broken now:\n\nerror[{rule}]")),
+            "{text}"
+        );
+        assert!(!text.contains("must come from"), "{text}");
+        assert_answer(&text, "1 defect");
+    }
+}
+
+#[test]
+fn a_failure_without_a_defect_is_explained() {
+    let conditional = "no defect found, if it has what Git does not create";
+    let (passes, text, _) = run_in(&repository(&config_map("lost")), &["check"]);
+    assert!(!passes && !text.contains("broken now"), "{text}");
+    assert_in_order(
+        &text,
+        &["error[FL-G004]", "exit status 1: an error that would stop"],
+    );
+    assert_answer(&text, conditional);
+
+    let repo = repository(&reader("token"));
+    let (passes, text, _) = run_in(&repo, &["check"]);
+    assert!(passes && !text.contains("exit status"), "{text}");
+    assert_answer(&text, conditional);
+
+    let text = check(&repo, &["--fail-on", "warning"]);
+    assert_in_order(&text, &["warning[FL-R001]", "exit status 1: `--fail-on`"]);
+}
+
+#[test]
+fn a_configured_error_is_no_defect() {
+    let repo = repository(&pod("a", ""));
+    repo.write("cluster/b.yaml", "{apiVersion: v1, kind: Service, metadata: {name: b, namespace: default},\n spec: {selector: {app: b}, ports: [{port: 80}]}}\n");
+    repo.write(".fluxlint.yaml", "rules: {FL-R016: error}\n");
+    let text = check(&repo, &[]);
+    assert_in_order(&text, &["error[FL-R016]", "exit status 1: every error"]);
+    assert_answer(&text, "no defect found");
+}
+
+#[test]
+fn a_partial_check_does_not_answer_for_the_whole_cluster() {
+    let text = check(
+        &repository(&pod("a", "ports: none")),
+        &["--only", "FL-G001"],
+    );
+    assert_answer(&text, "no defect found in what was checked");
+}
+
+#[test]
+fn the_table_does_not_show_a_name_that_comes_from_a_secret() {
+    let (root, _) = ROOT.split_once("---").unwrap();
+    let app = root.replacen("flux-system", "app", 1).replace(
+        "./cluster",
+        "./app\n  postBuild: {substituteFrom: [{kind: Secret, name: vars}]}",
+    );
+    let secret = "---\n{apiVersion: v1, kind: Secret, metadata: {name: vars, namespace: flux-system},\n \
+                  stringData: {NAME: hunter2hunter2}}\n";
+    let repo = repository(&(app + secret));
+    repo.write(
+        "app/app.yaml",
+        pod("a", "envFrom: [{secretRef: {name: '${NAME}'}}]"),
+    );
+    repo.commit();
+
+    let text = check(&repo, &[]);
+    assert!(
+        text.contains("  Secret  `") && !text.contains("hunter2"),
+        "{text}"
+    );
+    let shard = check(&repo, &["--shard", "1/1", "--format", "json"]);
+    assert!(
+        shard.contains("\"outside\"") && !shard.contains("hunter2"),
+        "{shard}"
+    );
 }

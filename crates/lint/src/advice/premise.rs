@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::internal::{self, Doubt, Gap, Guess, Slip};
 use link::{AssumptionBasis, Import, ImportState, Linked};
 
+use crate::finding::{Absence, OutsideResource};
 use crate::query::near_misses::unused_manifest;
 use crate::{FindingBuilder, Severity, Status};
 
@@ -68,6 +69,12 @@ impl FindingBuilder<'_, '_> {
             }
             None => self,
         }
+    }
+
+    /// Records what is known about the resource that the finding misses.
+    pub(crate) fn absence(mut self, absence: Option<Absence>) -> Self {
+        self.diagnostic.absence = absence;
+        self
     }
 
     /// Downgrades an error to a warning, with a note, if one of `imports` is assumed to exist.
@@ -146,6 +153,11 @@ impl FindingBuilder<'_, '_> {
 
         if let Some(import) = imports.first() {
             self = self.near_misses(unused_manifest(linked, &import.place, worst));
+
+            // A rule that has a fix has found a likely mistake.
+            let has_fix = !self.diagnostic.proposals.is_empty();
+            let is_suspicious = has_fix || self.diagnostic.absence == Some(Absence::Suspicious);
+            self = self.absence(Some(absence(linked, import, worst, is_suspicious)));
         }
 
         // A rule's own fix goes with its help, which may name another remedy.
@@ -208,5 +220,28 @@ impl FindingBuilder<'_, '_> {
             .first()
             .filter(|_| !matches!(worst.gap, Gap::Slip(Slip::Omitted(_))));
         self.withheld(first.and_then(|it| internal::withheld(linked, &it.place)))
+    }
+}
+
+/// Decides whether a running cluster lacks a missing resource too.
+fn absence(
+    linked: &Linked<'_>,
+    import: &Import,
+    missing: &internal::Missing,
+    is_suspicious: bool,
+) -> Absence {
+    let resource = &import.place;
+    match missing.gap {
+        Gap::Removed(..) | Gap::Slip(Slip::Typo(_) | Slip::Kind(_)) => Absence::Proven,
+        // People create namespaces and Secrets by hand, but hardly ever Flux's own objects.
+        _ if resource.item.is_flux() && missing.is_error => Absence::Proven,
+        Gap::Slip(_) => Absence::Suspicious,
+        _ if is_suspicious
+            || resource.item.is_flux()
+            || internal::withheld(linked, resource).is_some() =>
+        {
+            Absence::Suspicious
+        }
+        _ => Absence::Outside(OutsideResource::new(&resource.item)),
     }
 }

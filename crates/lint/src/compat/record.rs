@@ -12,7 +12,9 @@ use ecow::EcoString;
 use super::former::{Former, RenamedRoot};
 use super::message::Original;
 use super::placement::{self, Placement};
-use crate::finding::{Affected, Diagnostic, Extent, Fixability, Proposal};
+use crate::finding::{
+    Absence, Affected, Diagnostic, Extent, Fixability, OutsideResource, Proposal,
+};
 use crate::{Finding, Member};
 
 /// The parts of a diagnostic for which the released types have no field.
@@ -24,6 +26,8 @@ pub(crate) struct Record {
     extent: Extent,
     guess: Option<EcoString>,
     is_separate: bool,
+    absence: Option<Absence>,
+    is_raised: bool,
     /// Whether the diagnostic has a subject. Only its first member records that.
     pub(super) has_subject: bool,
     pub(super) former: Option<Former>,
@@ -49,6 +53,8 @@ impl Diagnostic {
                 record: Record {
                     guess: self.guess.clone(),
                     is_separate: self.is_separate,
+                    absence: self.absence.clone(),
+                    is_raised: self.is_raised,
                     former: occurrence.former,
                     ..Record::default()
                 },
@@ -124,4 +130,36 @@ pub(crate) fn guess(finding: &Finding) -> Option<EcoString> {
 /// Returns [`Diagnostic::is_separate`] of a member's diagnostic.
 pub(crate) fn is_separate(member: &Member) -> bool {
     member.record.is_separate
+}
+
+/// Returns [`Diagnostic::is_raised`] of a member's diagnostic.
+pub(crate) fn is_raised(member: &Member) -> bool {
+    member.record.is_raised
+}
+
+/// Returns [`Diagnostic::absence`] of a member's diagnostic.
+pub(crate) fn absence(member: &Member) -> Option<&Absence> {
+    member.record.absence.as_ref()
+}
+
+/// Returns the resource that a member needs from outside Git.
+pub fn outside_resource(member: &Member) -> Option<&OutsideResource> {
+    match absence(member)? {
+        Absence::Outside(resource) => Some(resource),
+        _ => None,
+    }
+}
+
+/// Returns the free text of a finding, all of which must be redacted.
+pub(crate) fn texts_mut(finding: &mut Finding) -> impl Iterator<Item = &mut EcoString> {
+    let notes = finding.details.iter_mut().map(|note| &mut note.message);
+    let members = finding.members.iter_mut();
+    let names = members.filter_map(|member| match &mut member.record.absence {
+        Some(Absence::Outside(resource)) => Some(&mut resource.name),
+        _ => None,
+    });
+    notes
+        .chain(names)
+        .chain(&mut finding.help)
+        .chain([&mut finding.message])
 }

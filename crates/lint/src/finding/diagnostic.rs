@@ -6,7 +6,7 @@ use yaml::Span;
 
 use crate::compat::former::Former;
 use crate::compat::message::names_in;
-use crate::finding::{Extent, Proposal, Subject};
+use crate::finding::{Absence, Extent, Proposal, Subject};
 use crate::message::Message;
 use crate::{Detail, Evidence, External, FindingKey, FindingSource, Fix, Severity, Status};
 
@@ -59,6 +59,10 @@ pub(crate) struct Diagnostic {
     pub known_status: Option<Status>,
     /// Whether it affects only the bootstrap of an empty cluster.
     pub rebuild_only: bool,
+    /// What is known about the resource that it misses, if it misses one.
+    pub absence: Option<Absence>,
+    /// Whether the configuration gives it a higher severity than its rule did.
+    pub is_raised: bool,
 
     /// The note that names a premise which is not certain.
     pub doubt: Option<EcoString>,

@@ -1,5 +1,6 @@
 //! Findings and their parts.
 
+mod absence;
 mod diagnostic;
 mod extent;
 pub(crate) mod key;
@@ -14,6 +15,8 @@ use yaml::Span;
 use crate::FindingKey;
 use crate::compat::record::Record;
 
+pub(crate) use absence::Absence;
+pub use absence::OutsideResource;
 pub(crate) use diagnostic::{Diagnostic, Occurrence};
 pub use extent::Affected;
 pub(crate) use extent::Extent;

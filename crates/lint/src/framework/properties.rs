@@ -37,6 +37,8 @@ pub struct Properties {
     pub misses: Option<Missed>,
     /// Whether it enforces a limit that the user has configured, and so gives no mere advice.
     pub(crate) is_budget: bool,
+    /// Whether it checks a requirement of the user, which no cluster enforces.
+    pub(crate) is_requirement: bool,
     /// Whether its errors can be the reason why a build fails.
     pub(crate) explains_failure: bool,
     /// The ID of the rule whose findings take precedence where both detect the same problem.
@@ -103,6 +105,7 @@ impl Properties {
         needs_fresh_approval: false,
         misses: None,
         is_budget: false,
+        is_requirement: false,
         explains_failure: false,
         superseded_by: None,
         invalid_value: None,
@@ -137,11 +140,6 @@ pub fn may_block(finding: &Finding) -> bool {
 /// Whether a finding reports a cycle of the event graph.
 pub fn is_cycle(finding: &Finding) -> bool {
     properties(finding.rule).blocking == Blocking::Cycle
-}
-
-/// Whether the problem of a finding is certain only on an empty cluster.
-pub fn needs_empty_cluster(finding: &Finding) -> bool {
-    properties(finding.rule).blocking == Blocking::EmptyCluster
 }
 
 impl Finding {

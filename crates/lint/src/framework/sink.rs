@@ -141,6 +141,8 @@ impl<'a> Sink<'a> {
             status: self.rule.needs_base().then_some(Status::Transition),
             known_status: None,
             rebuild_only: false,
+            absence: None,
+            is_raised: false,
             doubt: None,
             guess: None,
             is_external: false,
@@ -166,6 +168,7 @@ impl<'a> Sink<'a> {
     /// Gives a diagnostic the severity that the user has configured, and records it.
     pub(super) fn record(&mut self, mut diagnostic: Diagnostic, topics: Vec<Topic>) {
         if let Some(level) = self.level {
+            diagnostic.is_raised = level > diagnostic.severity;
             diagnostic.severity = level;
         }
         // A community schema may be wrong, so not even the configuration makes this an error.

@@ -93,8 +93,7 @@ fn redact(finding: &mut Finding, secret_span: &SecretSpan) {
     replace(members.chain(finding.key.texts_mut()), &in_keys);
 
     let in_text = Matcher::exact(in_text, MASK).sparing(subjects(finding));
-    let notes = finding.details.iter_mut().map(|note| &mut note.message);
-    let texts = notes.chain(&mut finding.help).chain([&mut finding.message]);
+    let texts = crate::compat::record::texts_mut(finding);
     replace(texts, &in_text);
     fix::drop_secret(finding, |text| in_text.is_match(text));
 }

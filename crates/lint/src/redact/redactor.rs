@@ -106,8 +106,7 @@ impl Redactor {
     pub fn findings(&self, findings: Vec<Finding>, source_map: &SourceMap) -> Vec<Finding> {
         let mut findings = redact_findings(findings, source_map);
         for finding in &mut findings {
-            let notes = finding.details.iter_mut().map(|note| &mut note.message);
-            for text in notes.chain(&mut finding.help).chain([&mut finding.message]) {
+            for text in crate::compat::record::texts_mut(finding) {
                 if let Cow::Owned(redacted) = self.message(text) {
                     *text = redacted.into();
                 }

@@ -9,6 +9,7 @@ pub(crate) mod failures;
 pub(crate) mod faults;
 pub(crate) mod package_problem;
 pub(crate) mod runner;
+pub(crate) mod scope;
 pub(crate) mod selection;
 pub(crate) mod suppression;
 pub(crate) mod whitespace;

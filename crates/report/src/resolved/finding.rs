@@ -1,7 +1,10 @@
 //! A finding with its files, lines and fixes.
 
 use ecow::EcoString;
-use lint::internal::{Fixability, hashable, is_at_removed_line, origin, properties};
+use lint::internal::{
+    Fixability, OutsideResource, Scope, hashable, is_at_removed_line, origin, outside_resource,
+    properties, scope,
+};
 use lint::{Evidence, FindingSource, Severity, Status};
 use model::{ComponentKey, Identity};
 use schemars::JsonSchema;
@@ -42,6 +45,8 @@ pub struct Finding {
     pub(crate) fix: Vec<Fix>,
     pub(crate) key: Key,
     pub(crate) rebuild_only: bool,
+    /// What it means for a running cluster. Shards of earlier releases do not store that.
+    pub(crate) scope: Option<Scope>,
     /// A value that is equal in the findings with the same cause.
     pub(crate) cause: Option<EcoString>,
     /// The occurrences.
@@ -89,6 +94,7 @@ pub struct Member {
     pub first_note: Option<usize>,
     pub(crate) status: Option<Status>,
     pub(crate) is_external: bool,
+    pub(crate) outside: Option<OutsideResource>,
     /// The index of the note that says why the finding is not certain.
     pub(crate) doubt_note: Option<usize>,
     pub(crate) fixability: Fixability,
@@ -141,6 +147,7 @@ impl Finding {
             first_note: member.first_note,
             status: member.status,
             is_external: member.is_external,
+            outside: outside_resource(member).cloned(),
             doubt_note: member.doubt.as_ref().and_then(|doubt| {
                 let mut notes = finding.details.iter();
                 notes.position(|note| note.message == *doubt)
@@ -177,6 +184,7 @@ impl Finding {
             fix: fixes.collect(),
             key,
             rebuild_only: finding.rebuild_only,
+            scope: Some(scope(finding)),
             cause: finding
                 .cause
                 .as_ref()

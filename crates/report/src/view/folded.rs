@@ -12,12 +12,14 @@ use crate::resolved::{Finding, Report};
 const MAX_NAMES: usize = 3;
 
 /// Returns a line for what is assumed to come from outside Git, and one for values without effect.
-pub(crate) fn lines(report: &Report) -> Vec<String> {
+/// A report that has the table of resources from outside Git needs only the second.
+pub(crate) fn lines(report: &Report, has_table: bool) -> Vec<String> {
     let notes: Vec<&Finding> = report
         .findings()
         .filter(|it| it.severity == Severity::Info && !it.is_existing())
         .collect();
-    [outside(&notes), unread_values(&notes)]
+    let outside = if has_table { None } else { outside(&notes) };
+    [outside, unread_values(&notes)]
         .into_iter()
         .flatten()
         .collect()

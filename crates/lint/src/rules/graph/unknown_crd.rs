@@ -8,6 +8,7 @@ use link::{Cause, Import, Linked, ResourceRef};
 use validation::internal::is_slip;
 
 use crate::compat::legacy;
+use crate::finding::Absence;
 use crate::framework::package_advice::PackageAdvice;
 use crate::framework::supersession::Topic;
 use crate::message::message;
@@ -148,6 +149,7 @@ fn report(
     report
         .help(help)
         .external(is_outside.then(|| External::CrdGroup(group.clone())))
+        .absence((!is_outside).then_some(Absence::Suspicious))
         .need(imports)
         .cause(group.clone())
         .done();

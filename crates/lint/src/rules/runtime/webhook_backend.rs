@@ -4,6 +4,7 @@ use ecow::eco_format;
 use link::{Backend, BackendFault, Linked};
 
 use crate::advice::premise::Premise;
+use crate::finding::Absence;
 use crate::framework::supersession::Topic;
 use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
@@ -59,6 +60,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             }
             (_, false) => "the webhook fails open, so the API server skips it",
         };
+        let is_absent = matches!(fault, BackendFault::NoService | BackendFault::NoPods);
         let (name, service) = (phrases::object(configuration.identity()), &webhook.service);
         sink.report_object(
             configuration,
@@ -70,6 +72,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         } else {
             Severity::Info
         })
+        .absence(is_absent.then_some(Absence::Suspicious))
         .covers(topic)
         .at(webhook.span)
         .detail(consequence)

@@ -11,7 +11,7 @@ mod restore;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use lint::internal::Fixability;
+use lint::internal::{Fixability, Scope};
 use lint::{Evidence, FindingSource, Severity};
 use serde::{Deserialize, Serialize};
 
@@ -34,6 +34,8 @@ pub(crate) struct StoredRun {
     new_assumptions: Vec<AssumedResource>,
     init: Option<InitOffer>,
     fixes: Option<FixOffer>,
+    #[serde(default)]
+    selects_rules: bool,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -151,6 +153,8 @@ struct Finding {
     status: Option<Status>,
     /// Whether it fails a run whose threshold it reaches.
     can_fail: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    scope: Option<Scope>,
     /// The claim of a deferred finding.
     #[serde(skip_serializing_if = "Option::is_none")]
     claim: Option<String>,
@@ -172,6 +176,9 @@ struct Member {
     status: Option<Status>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_external: bool,
+    /// The kind and name of the resource that it needs from outside Git.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    outside: Option<(String, String)>,
     /// The index of the note that says why the finding is not certain.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     doubt_note: Option<usize>,

@@ -44,6 +44,7 @@ pub fn record(recording: &Recording<'_>, section: &mut ShardResult) {
                 .collect(),
             new_assumptions: report.new_assumptions.iter().map(assumed).collect(),
             fixes: view.fixes,
+            selects_rules: view.selects_rules,
             init: view.init.map(|offer| InitOffer {
                 resolves_error: offer.resolves_error,
                 has_config: offer.has_config,
@@ -154,6 +155,7 @@ impl Recorder<'_> {
             first_note: member.first_note,
             status: member.status.map(status),
             is_external: member.is_external,
+            outside: member.outside.clone().map(|it| (it.kind, it.name.into())),
             doubt_note: member.doubt_note,
             fixability: member.fixability,
         });
@@ -177,6 +179,7 @@ impl Recorder<'_> {
             members: members.collect(),
             status: finding.status.map(status),
             can_fail: finding.can_fail,
+            scope: finding.scope,
             claim: None,
         }
     }

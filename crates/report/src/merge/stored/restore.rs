@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lint::internal::OutsideResource;
 use model::{ComponentKey, ComponentKind, Identity, Versions};
 use serde::Deserialize;
 
@@ -30,6 +31,7 @@ pub struct Restored {
     requested_advice: BTreeSet<String>,
     init: Option<InitOffer>,
     fixes: Option<FixOffer>,
+    selects_rules: bool,
 }
 
 impl Restored {
@@ -39,8 +41,10 @@ impl Restored {
             verbose,
             requested_advice: self.requested_advice.iter().map(String::as_str).collect(),
             omitted: None,
+            exit: None,
             init: self.init,
             fixes: self.fixes,
+            selects_rules: self.selects_rules,
         }
     }
 
@@ -115,6 +119,7 @@ fn rebuild(merged: &MergedReport, runs: &[StoredRun]) -> Option<Restored> {
             .collect(),
         init: init_offer(runs),
         fixes: runs.iter().find_map(|run| run.fixes),
+        selects_rules: runs.iter().any(|run| run.selects_rules),
     })
 }
 
@@ -285,6 +290,10 @@ impl Positions {
                 .map(|index| index.min(stored.details.len())),
             status: member.status.map(status),
             is_external: member.is_external,
+            outside: member.outside.clone().map(|(kind, name)| OutsideResource {
+                kind,
+                name: name.into(),
+            }),
             doubt_note: member.doubt_note,
             fixability: member.fixability,
         });
@@ -318,6 +327,7 @@ impl Positions {
             members: members.collect(),
             status: stored.status.map(status),
             can_fail: stored.can_fail,
+            scope: stored.scope,
         })
     }
 }
