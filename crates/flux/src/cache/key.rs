@@ -212,6 +212,10 @@ impl Key {
                     self.span(external.span);
                 }
             }
+            ValuesSource::Extended(source, declaration) => {
+                self.values(source, settings, summaries);
+                self.values(declaration, settings, summaries);
+            }
             ValuesSource::Declared(keys) => self.digester.add(keys),
             ValuesSource::UnknownName | ValuesSource::Missing => {}
         }

@@ -37,6 +37,9 @@ impl DerivedObjects {
                         external.kind == "Secret" && variables.any(|(_, value)| value.is_some())
                     })
                 }
+                ValuesSource::Extended(source, declaration) => [source, declaration]
+                    .into_iter()
+                    .any(|part| self.reach(object, std::slice::from_ref(&**part), settings)),
                 ValuesSource::Declared(_) | ValuesSource::UnknownName | ValuesSource::Missing => {
                     false
                 }

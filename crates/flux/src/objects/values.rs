@@ -44,10 +44,34 @@ pub(crate) enum ValuesSource {
     External(usize),
     /// A Secret that is declared external, with these keys (`None` if unknown).
     Declared(Option<Vec<EcoString>>),
+    /// A source, and the declaration of further keys that something outside Git adds to it.
+    Extended(Box<ValuesSource>, Box<ValuesSource>),
     /// The reference contains an unknown value and cannot be resolved.
     UnknownName,
     /// Nothing provides it.
     Missing,
+}
+
+impl ValuesSource {
+    /// Returns the rendered object, if there is one.
+    pub fn object(&self) -> Option<&Arc<Object>> {
+        match self {
+            ValuesSource::Object(object) => Some(object),
+            ValuesSource::Extended(source, _) => source.object(),
+            _ => None,
+        }
+    }
+
+    /// Whether the source lists a key, regardless of declarations.
+    pub fn lists(&self, key: &str) -> bool {
+        match self {
+            ValuesSource::Object(object) => ["data", "stringData"]
+                .into_iter()
+                .any(|field| object.node.path(&[field, key]).is_some()),
+            ValuesSource::Runtime(_, Some(keys)) => keys.iter().any(|own| own == key),
+            _ => false,
+        }
+    }
 }
 
 /// Compares only the content that affects substitution.
@@ -62,6 +86,7 @@ impl PartialEq for ValuesSource {
             (ValuesSource::Runtime(_, a), ValuesSource::Runtime(_, b)) => a == b,
             (ValuesSource::External(a), ValuesSource::External(b)) => a == b,
             (ValuesSource::Declared(a), ValuesSource::Declared(b)) => a == b,
+            (ValuesSource::Extended(a, x), ValuesSource::Extended(b, y)) => a == b && x == y,
             (ValuesSource::UnknownName, ValuesSource::UnknownName)
             | (ValuesSource::Missing, ValuesSource::Missing) => true,
             _ => false,
@@ -146,7 +171,7 @@ impl<'a> Values<'a> {
     pub fn look_up(&self, cluster: &EcoString, reference: &Reference) -> ValuesSource {
         let mut found = self.look_up_object(cluster, reference);
         let mut copies = 0;
-        while let ValuesSource::Object(copy) = &found
+        while let Some(copy) = found.object()
             && let Some(original) = copy.copied_from()
         {
             let original = self.look_up_object(cluster, &original);
@@ -169,37 +194,58 @@ impl<'a> Values<'a> {
             return ValuesSource::UnknownName;
         }
 
-        let external = || {
-            let entries = &self.settings.substitutions;
-            let found = entries.iter().find(|entry| {
-                entry.kind == target.kind
-                    && entry.name == target.name
-                    && (entry.namespace.is_empty() || entry.namespace == target.namespace)
-            });
-            let index =
-                found.and_then(|found| self.substitutions.iter().position(|it| it == found));
-            index.map_or(ValuesSource::Missing, ValuesSource::External)
-        };
-
-        match self
-            .known
-            .get(&InCluster::new(cluster.clone(), target.clone()))
-        {
-            Some(provided) => provided.clone(),
-            None => external(),
+        match self.known.get(&InCluster::new(cluster.clone(), target)) {
+            Some(provided) => self.extend(provided.clone(), reference),
+            None => self
+                .substitution(reference)
+                .map_or(ValuesSource::Missing, ValuesSource::External),
         }
+    }
+
+    /// Adds the declared keys to a source. Server-side apply keeps the keys of other field managers.
+    fn extend(&self, source: ValuesSource, reference: &Reference) -> ValuesSource {
+        let substitution = self.substitution(reference).filter(|index| {
+            let mut variables = self.substitutions[*index].variables.iter();
+            variables.any(|(name, _)| !source.lists(name))
+        });
+        let keys = self.secret(reference).and_then(|it| it.keys.as_ref());
+
+        let declaration = match (substitution, keys) {
+            (Some(index), _) => ValuesSource::External(index),
+            (None, Some(keys)) if keys.iter().any(|key| !source.lists(key)) => {
+                ValuesSource::Declared(Some(keys.clone()))
+            }
+            _ => return source,
+        };
+        ValuesSource::Extended(Box::new(source), Box::new(declaration))
+    }
+
+    /// Returns the index of an object's entry of `externals.substitutions`.
+    fn substitution(&self, reference: &Reference) -> Option<usize> {
+        let found = self.settings.substitutions.iter().find(|entry| {
+            entry.kind == reference.kind
+                && entry.name == reference.name
+                && (entry.namespace.is_empty() || entry.namespace == reference.namespace)
+        })?;
+        self.substitutions.iter().position(|it| it == found)
+    }
+
+    /// Returns an object's entry of `externals.secrets`.
+    fn secret(&self, reference: &Reference) -> Option<&crate::ExternalSecret> {
+        self.settings.secrets.iter().find(|secret| {
+            reference.kind == "Secret"
+                && secret.name == reference.name
+                && secret.namespace == reference.namespace
+        })
     }
 
     /// Resolves a `valuesFrom` entry in `cluster`, falling back to `externals.secrets`.
     pub fn look_up_values(&self, cluster: &EcoString, reference: &Reference) -> ValuesSource {
         let found = self.look_up(cluster, reference);
-        if found != ValuesSource::Missing || reference.kind != "Secret" {
+        if found != ValuesSource::Missing {
             return found;
         }
-        let mut declared = self.settings.secrets.iter();
-        let secret = declared.find(|secret| {
-            secret.name == reference.name && secret.namespace == reference.namespace
-        });
+        let secret = self.secret(reference);
         secret.map_or(found, |secret| ValuesSource::Declared(secret.keys.clone()))
     }
 }

@@ -264,7 +264,16 @@ impl Env for BuildEnv<'_> {
             .substitute_from
             .iter()
             .position(|entry| entry.reference == *reference)?;
+        self.variables_of(inputs.values.get(index)?, reference)
+    }
+}
 
+impl BuildEnv<'_> {
+    fn variables_of(
+        &self,
+        source: &ValuesSource,
+        reference: &Reference,
+    ) -> Option<crate::ProvidedVariables> {
         let unreadable = |provider, names: Option<&[EcoString]>, span| crate::ProvidedVariables {
             provider,
             variables: names
@@ -288,7 +297,7 @@ impl Env for BuildEnv<'_> {
             )
         };
 
-        Some(match inputs.values.get(index)? {
+        Some(match source {
             ValuesSource::Object(object) => crate::ProvidedVariables::of(object),
             ValuesSource::Runtime(object, keys) => unreadable(
                 eco_format!("{}", object.identity),
@@ -315,6 +324,13 @@ impl Env for BuildEnv<'_> {
                     // A declaration without variables may define any variable.
                     open: external.variables.is_empty(),
                 }
+            }
+            ValuesSource::Extended(source, declaration) => {
+                let mut provided = self.variables_of(source, reference)?;
+                let mut declared = self.variables_of(declaration, reference)?.variables;
+                declared.retain(|variable| !source.lists(&variable.name));
+                provided.variables.extend(declared);
+                provided
             }
             ValuesSource::Missing => return None,
         })

@@ -7,7 +7,7 @@ use yaml::Node;
 
 use crate::objects::controllers;
 use crate::objects::installers::Installers;
-use crate::objects::values::{Values, ValuesSource};
+use crate::objects::values::Values;
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::{Walk, reachable};
 
@@ -73,9 +73,7 @@ fn merged_values(slot: &Slot, spec: &HelmReleaseSpec, values: &Values<'_>) -> Op
     model::internal::effective_values(&slot.node, |kind, name| {
         let mut sources = spec.values_from.iter().map(|it| &it.reference);
         let reference = sources.find(|it| it.kind == kind && it.name == name)?;
-        match values.look_up_values(&slot.flux_cluster, reference) {
-            ValuesSource::Object(source) => Some(Node::clone(&source.node)),
-            _ => None,
-        }
+        let source = values.look_up_values(&slot.flux_cluster, reference);
+        Some(Node::clone(&source.object()?.node))
     })
 }

@@ -263,10 +263,7 @@ fn render(
 
 /// Passes the final result to the render hook.
 fn notify_hook(engine: &dyn Engine, request: &Request<'_>, release: &Release) {
-    let object = |provided: &ValuesSource| match provided {
-        ValuesSource::Object(object) => Some(object.clone()),
-        _ => None,
-    };
+    let object = |provided: &ValuesSource| provided.object().cloned();
     let values: Vec<_> = request.provided.iter().map(object).collect();
 
     let message = release.problems.iter().find_map(|problem| match problem {

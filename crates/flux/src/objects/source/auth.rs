@@ -31,10 +31,7 @@ pub(crate) fn register_auth(
             name: text(name)?,
             span: name?.span,
         };
-        match look_up(&reference) {
-            ValuesSource::Object(object) => Some(object),
-            _ => None,
-        }
+        look_up(&reference).object().cloned()
     };
 
     let secret = |field: &str| object("Secret", spec_field(&[field, "name"]));

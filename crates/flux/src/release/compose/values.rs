@@ -224,6 +224,18 @@ impl<'a> Entry<'a> {
                 Some(value) => value,
                 None => return key_not_found(&keys(&object.node)),
             },
+            ValuesSource::Extended(source, declaration) => {
+                let is_declared = match &**declaration {
+                    ValuesSource::Declared(Some(keys)) => keys.contains(&self.key),
+                    ValuesSource::External(index) => settings
+                        .substitutions
+                        .get(*index)
+                        .is_some_and(|it| it.variables.iter().any(|(name, _)| *name == self.key)),
+                    _ => false,
+                };
+                let is_added = is_declared && !source.lists(&self.key);
+                return self.resolve(if is_added { declaration } else { source }, settings);
+            }
             ValuesSource::External(index) => {
                 let external = settings.substitutions.get(*index);
                 let variables = external.map(|e| e.variables.as_slice()).unwrap_or_default();

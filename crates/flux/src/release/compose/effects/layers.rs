@@ -91,8 +91,8 @@ pub(super) fn encrypted_values(
     source_map: &SourceMap,
 ) -> Option<Data> {
     let entries = items(object.path(&["spec", "valuesFrom"])).zip(provided);
-    let documents = entries.filter_map(|(entry, source)| match source {
-        ValuesSource::Object(source) if entry.get("targetPath").is_none() => {
+    let documents = entries.filter_map(|(entry, source)| match source.object() {
+        Some(source) if entry.get("targetPath").is_none() => {
             let (text, node) = provided_text(entry, &source.node, source_map)?;
             data::from_yaml(&text).ok().filter(|_| node.unknown)
         }
@@ -173,7 +173,7 @@ impl<'a> Layers<'a> {
                     node,
                     text: None,
                 });
-            } else if let ValuesSource::Object(source) = source
+            } else if let Some(source) = source.object()
                 && let Some((text, node)) = provided_text(entry, &source.node, source_map)
             {
                 let is_secret = field("kind") == "Secret";

@@ -9,7 +9,6 @@ use super::layers::Layers;
 use super::{Inputs, Probe};
 use crate::build::Outcome;
 use crate::objects::spec::items;
-use crate::objects::values::ValuesSource;
 use crate::release::chart::BuildMetadata;
 use crate::release::compose::values::provided_text;
 use crate::release::compose::{Action, compose};
@@ -152,10 +151,9 @@ impl Probe<'_> {
         } = self.inputs;
         let mut others = Vec::new();
         for (entry, source) in items(object.path(&["spec", "valuesFrom"])).zip(provided) {
-            let text = match source {
-                ValuesSource::Object(source) => provided_text(entry, &source.node, self.source_map),
-                _ => None,
-            };
+            let text = source
+                .object()
+                .and_then(|source| provided_text(entry, &source.node, self.source_map));
             if text.is_none() || entry.get("targetPath").is_some() {
                 others.push((entry, text.map(|(text, _)| text)));
             }
