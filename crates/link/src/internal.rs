@@ -21,6 +21,7 @@ pub use crate::runtime::readiness::Waiters;
 use crate::types::KindKey;
 pub use crate::types::broken_reference::{Declared, Hindrance, Withheld};
 pub use crate::types::fields::{has_value, resource};
+pub use crate::types::key_use::{KeyUse, NewKey};
 pub use crate::types::missing::{Doubt, Gap, Guess, Missing, Slip, Suspect, Suspicion};
 pub use crate::types::runtime::{Escalation, MissingKey, Stall, Unhealthy};
 pub use crate::types::timing::QueueRemedy;
@@ -57,6 +58,15 @@ pub fn guessed_variable(linked: &Linked<'_>, component: usize, name: &EcoString)
         .get(&component)
         .filter(|_| is_new)?
         .guess()
+}
+
+/// Returns the keys that a change starts to need from outside Git, for the selected imports.
+pub fn new_keys<'a>(
+    head: &'a Linked<'_>,
+    base: &Linked<'_>,
+    is_selected: fn(&Import) -> bool,
+) -> Vec<NewKey<'a>> {
+    head.new_keys(base, is_selected)
 }
 
 /// Returns the awaited objects that do not become healthy.

@@ -41,6 +41,32 @@ pub(crate) const BUNDLE_WORDS: WordList = WordList {
     counterexample: "fleet",
 };
 
+/// Words that mark a source as a layer of a cluster, which has Flux objects for others to refer to.
+pub(crate) const LAYER_WORDS: WordList = WordList {
+    words: &[
+        "addons",
+        "apps",
+        "bootstrap",
+        "cluster",
+        "clusters",
+        "common",
+        "core",
+        "fleet",
+        "gitops",
+        "infra",
+        "infrastructure",
+        "platform",
+        "private",
+        "repositories",
+        "shared",
+        "sources",
+    ],
+    position: Position::Whole,
+    ignores_case: false,
+    example: "platform",
+    counterexample: "podinfo",
+};
+
 /// The beginnings of the keys of Helm values that name an object which the chart does not create.
 pub(crate) const REFERENCE_PREFIXES: WordList = WordList {
     words: &["existing"],

@@ -79,8 +79,23 @@ impl Linked<'_> {
         match merged.fold(created, Keys::union) {
             Keys::Known(keys) if keys.is_empty() && self.is_placeholder(target) => Keys::Open,
             Keys::Known(keys) if keys.iter().any(|key| is_undecided(key)) => Keys::Open,
-            keys => keys,
+            keys => keys.union(Keys::known(self.declared_variables(target))),
         }
+    }
+
+    /// Iterates over the keys that `externals.substitutions` lists for a Secret or ConfigMap.
+    pub(crate) fn declared_variables(
+        &self,
+        target: &ClusterResourceRef,
+    ) -> impl Iterator<Item = EcoString> {
+        let (kind, (namespace, name)) = (target.item.kind(), target.item.namespaced_name());
+        let entries = self.config.externals.substitutions.iter();
+        entries
+            .filter(move |it| {
+                it.kind.as_str() == kind && it.name == name && it.namespace == namespace
+            })
+            .flat_map(|entry| &entry.variables.0)
+            .map(|(name, _)| name.value.as_str().into())
     }
 
     /// Whether an object without keys is probably filled at run time. A hand-written `stringData`

@@ -6,12 +6,14 @@
 use ecow::EcoString;
 use model::{BootstrapFact, Component, ComponentKind, Provision, Spec, State};
 
+use crate::lookup::component_index::words;
 use crate::lookup::linked::Linked;
 use crate::needs::close_provider::{has_word, missing_bases, shares_word, template_could_create};
 use crate::needs::permitted::Names;
 use crate::types::{
     Cause, ClusterResourceRef, Doubt, Need, Phase, ResourceRef, component_key, has_value,
 };
+use crate::words::LAYER_WORDS;
 
 impl Linked<'_> {
     /// Returns the first reason why a resource may exist although nothing rendered provides it.
@@ -202,9 +204,43 @@ impl Linked<'_> {
         }
 
         let Some(target) = self.world.components[at].namespace_override() else {
-            return true;
+            return !need.item.is_flux() || self.may_define_flux_object(at, need);
         };
         need.namespace.is_empty() || need.namespace == target || yaml::unknown::contains(target)
+    }
+
+    /// Whether anything connects an unavailable Kustomization with a missing Flux object. Most
+    /// such sources have the manifests of one application, and no Flux objects.
+    fn may_define_flux_object(&self, at: usize, need: Need<'_>) -> bool {
+        let (root, candidate) = (&self.world.components[0], &self.world.components[at]);
+        let is_suggestive = |name: &str| {
+            shares_word(need.name, name)
+                || shares_word(need.namespace, name)
+                || words(name).any(|word| LAYER_WORDS.matches(word))
+                || yaml::unknown::contains(name)
+        };
+        if candidate.source == root.source || self.names(candidate).any(is_suggestive) {
+            return true;
+        }
+
+        // A tenant's repository fills the tenant's namespace.
+        if candidate.key.namespace == need.namespace && root.key.namespace != need.namespace {
+            return true;
+        }
+
+        // An artifact may be pushed from a directory of this repository.
+        let path = candidate
+            .path()
+            .map_or("", |path| path.trim_matches(['.', '/']));
+        if !path.is_empty() && self.definitions(need.item).any(|it| it.file.contains(path)) {
+            return true;
+        }
+
+        // A consumer that waits for it expects something from it.
+        need.imports.iter().any(|import| {
+            let before = self.events_before(import.component);
+            import.component == at || before.iter().any(|event| event.owner() == Some(at))
+        })
     }
 
     fn release_may_provide(&self, at: usize, need: Need<'_>) -> bool {

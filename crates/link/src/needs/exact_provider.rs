@@ -16,10 +16,17 @@ use crate::types::{
 impl<'a> Linked<'a> {
     pub(crate) fn exact_provider(&self, need: Need<'_>) -> Option<ProviderEvidence> {
         self.bootstrap_evidence(need)
-            .or_else(|| self.search_index().possible_creator(need.resource, false))
+            .or_else(|| self.exact_provider_in_git(need))
+            .or_else(|| self.account_of_installation(need))
+    }
+
+    /// Looks for a component that is not rendered, or an object whose operator creates the resource.
+    pub(crate) fn exact_provider_in_git(&self, need: Need<'_>) -> Option<ProviderEvidence> {
+        self.search_index()
+            .possible_creator(need.resource, false)
+            .or_else(|| self.cloning_policy(need))
             .or_else(|| self.unbuilt_definition(need))
             .or_else(|| self.release_of_same_name(need))
-            .or_else(|| self.account_of_installation(need))
     }
 
     /// Looks for a suspended or failing component that has a manifest of the resource.

@@ -4,10 +4,12 @@
 
 pub(crate) mod assumptions;
 pub(crate) mod base;
+pub(crate) mod clones;
 pub(crate) mod close_provider;
 pub(crate) mod doubt;
 pub(crate) mod exact_provider;
 pub(crate) mod existence;
+pub(crate) mod new_keys;
 pub(crate) mod permitted;
 pub(crate) mod platform;
 pub(crate) mod plausible_chart;

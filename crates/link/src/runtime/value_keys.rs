@@ -2,10 +2,11 @@
 
 use catalog::Keys;
 use rustc_hash::FxHashMap;
-use yaml::Node;
 
 use crate::lookup::linked::Linked;
-use crate::types::{ClusterResourceRef, MissingKey, core_object, is_literal};
+use crate::types::{
+    ClusterResourceRef, MissingKey, ValuesKey, core_object, is_literal, values_keys,
+};
 
 /// Returns the required entries of `valuesFrom` whose key does not exist. A key that a manifest
 /// lacks fails the build instead.
@@ -13,24 +14,14 @@ pub(crate) fn missing(linked: &Linked<'_>) -> Vec<MissingKey> {
     let mut keys = FxHashMap::default();
     let mut found = Vec::new();
     for (release, component) in linked.world.components.iter().enumerate() {
-        let entries = component.field(&["spec", "valuesFrom"]);
-        for entry in entries.into_iter().flat_map(Node::items) {
-            let (Some(kind @ ("Secret" | "ConfigMap")), Some(name)) =
-                (entry.str_at(&["kind"]), entry.str_at(&["name"]))
-            else {
-                continue;
-            };
-
-            let field = entry.get("valuesKey");
-            let key = field
-                .and_then(Node::as_str)
-                .filter(|key| !key.is_empty())
-                .unwrap_or("values.yaml");
-            if entry.get("optional").and_then(Node::as_bool) == Some(true)
-                || !is_literal(key)
-                || component.suspended
-                || linked.fails_to_build(release)
-            {
+        for ValuesKey {
+            kind,
+            name,
+            key,
+            span,
+        } in values_keys(component)
+        {
+            if !is_literal(key) || component.suspended || linked.fails_to_build(release) {
                 continue;
             }
 
@@ -47,7 +38,7 @@ pub(crate) fn missing(linked: &Linked<'_>) -> Vec<MissingKey> {
                     source: source.item,
                     key: key.into(),
                     known: known.clone(),
-                    span: field.unwrap_or(entry).span,
+                    span,
                 });
             }
         }

@@ -8,6 +8,7 @@ fn each_list_matches_its_example_but_not_its_counterexample() {
     let all = [
         lists::GENERIC_WORDS,
         lists::BUNDLE_WORDS,
+        lists::LAYER_WORDS,
         lists::REFERENCE_PREFIXES,
         lists::REFERENCE_SUFFIXES,
         lists::OPERATOR_SUFFIXES,

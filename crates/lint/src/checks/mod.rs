@@ -8,6 +8,7 @@ pub(crate) mod flux_fields;
 pub(crate) mod flux_installation;
 pub(crate) mod images;
 pub(crate) mod missing_input;
+pub(crate) mod new_key;
 pub(crate) mod refusals;
 pub(crate) mod removal;
 pub(crate) mod stored_data;

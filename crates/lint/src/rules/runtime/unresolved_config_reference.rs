@@ -1,9 +1,10 @@
 //! FL-R001: a pod requires a Secret, ConfigMap or key that does not exist.
 
 use ecow::eco_format;
-use link::{Linked, Usage};
+use link::{Cause, Linked, Usage};
 
 use crate::checks::broken_reference::{self, Site};
+use crate::checks::new_key;
 use crate::framework::grouping::Grouping;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink};
 
@@ -36,6 +37,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         &[Usage::Env, Usage::Volume, Usage::UnmountedVolume],
         effect,
     );
+    new_key::check(linked, sink, |import| {
+        matches!(import.cause, Cause::Reference(Usage::Env | Usage::Volume))
+    });
 }
 
 fn effect(site: &Site<'_>) -> &'static str {

@@ -2,7 +2,7 @@
 
 use link::Linked;
 
-use crate::checks::broken_reference;
+use crate::checks::{broken_reference, new_key};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink};
 
 pub(crate) const RULE: Rule = Rule {
@@ -17,6 +17,10 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     broken_reference::check_declared(linked, sink);
+    new_key::check(linked, sink, |import| {
+        matches!(import.cause, link::Cause::Reference(_)) && import.reference.is_some()
+    });
+
     if link::internal::catalog(linked).is_exhausted() {
         let message = "the files in `.fluxlint/catalog` take too much work, so they were not applied to all objects";
         sink.report([], message)

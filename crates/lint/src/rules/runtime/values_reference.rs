@@ -4,7 +4,7 @@ use ecow::eco_format;
 use link::{Cause, Event, Linked, Phase};
 
 use crate::advice::correction::{Correction, Site, Witnesses};
-use crate::checks::missing_input;
+use crate::checks::{missing_input, new_key};
 use crate::message::message;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, nearest, phrases};
 
@@ -20,6 +20,8 @@ pub(crate) const RULE: Rule = Rule {
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     missing_input::check(linked, Cause::Values, sink);
+    new_key::check(linked, sink, |import| import.cause == Cause::Values);
+
     for found in link::internal::missing_keys(linked) {
         let (name, source, key) = (linked.name(found.release), &found.source, &found.key);
         let known = found.known.iter().map(|key| key.as_str());

@@ -11,6 +11,7 @@ use yaml::{Node, Span};
 
 use crate::advice::misspelt_variable::{self, Spellings};
 use crate::advice::premise::Premise;
+use crate::checks::new_key;
 use crate::compat::legacy;
 use crate::message::message;
 use crate::{Evidence, External, FindingSource, Rule, Severity, Sink, nearest, phrases, words};
@@ -35,6 +36,8 @@ struct Use<'a> {
 }
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    new_key::check(linked, sink, |it| it.cause == link::Cause::Substitute);
+
     let change = sink.change();
     let spellings = LazyCell::new(|| Spellings::new(linked, change));
     for (at, component) in linked.world.components.iter().enumerate() {
