@@ -2,6 +2,7 @@
 
 mod doubt;
 mod forms;
+mod keys;
 
 use std::collections::BTreeSet;
 

@@ -33,7 +33,7 @@ fn omitting(others: &str) -> TempRepo {
 fn an_unavailable_source_may_provide_what_is_in_its_target_namespace() {
     let targeting = |namespace: &str| {
         let fields = format!("prune: true, targetNamespace: {namespace}");
-        remote("vendor").replace("prune: true", &fields)
+        remote("platform").replace("prune: true", &fields)
     };
     assert_finds(&dangling(""), &[], &["error FL-G001"]);
     assert_finds(&dangling(&targeting("shop")), &[], &["error FL-G001"]);
@@ -43,23 +43,42 @@ fn an_unavailable_source_may_provide_what_is_in_its_target_namespace() {
         &["warning FL-G001"],
     );
 
-    assert_finds(&dangling(&remote("vendor")), &[], &["warning FL-G001"]);
+    assert_finds(&dangling(&remote("platform")), &[], &["warning FL-G001"]);
     assert_finds(
-        &dangling(&remote("vendor")),
+        &dangling(&remote("platform")),
         &["--strict"],
         &["error FL-G001"],
     );
 }
 
 #[test]
+fn an_unrelated_source_does_not_excuse_a_reference_between_flux_objects() {
+    for fields in [
+        "dependsOn: [{name: ledger}]",
+        "sourceRef: {kind: OCIRepository, name: ledger}",
+    ] {
+        let repo = cluster(&kustomization("till", fields));
+        repo.write("till/all.yaml", core("ConfigMap", "default/till"));
+        repo.write("cluster/podinfo.yaml", remote("podinfo"));
+        assert_finds(&repo, &["--only", "FL-G001"], &["error FL-G001"]);
+
+        repo.write(
+            "cluster/shop.yaml",
+            kustomization("shop", "dependsOn: [{name: podinfo}]"),
+        );
+        assert_finds(&repo, &["--only", "FL-G001"], &["warning FL-G001"]);
+    }
+}
+
+#[test]
 fn a_source_that_waits_for_the_consumer_provides_nothing() {
-    let late = remote("vendor").replace("prune: true", "prune: true, dependsOn: [{name: till}]");
+    let late = remote("platform").replace("prune: true", "prune: true, dependsOn: [{name: till}]");
     assert_finds(&dangling(&late), &[], &["error FL-G001"]);
 }
 
 #[test]
 fn a_typo_is_an_error_despite_doubt() {
-    let repo = dangling(&(remote("vendor") + &kustomization("ledgr", "")));
+    let repo = dangling(&(remote("platform") + &kustomization("ledgr", "")));
     repo.write("ledgr/all.yaml", core("ConfigMap", "default/ledger"));
     assert_finds(&repo, &[], &["error FL-G001"]);
 }
@@ -85,7 +104,7 @@ fn doubt_outranks_an_omitted_manifest_and_keeps_the_fingerprint() {
 #[test]
 fn doubt_does_not_open_the_gate() {
     let repo = cluster(&(core("Namespace", "shop") + &core("ConfigMap", "shop/theme")));
-    repo.write("cluster/vendor.yaml", remote("vendor"));
+    repo.write("cluster/vendor.yaml", remote("platform"));
     repo.commit();
     repo.write("till/all.yaml", core("ConfigMap", "default/till"));
     repo.write(
@@ -201,7 +220,7 @@ fn what_git_leaves_to_others_is_one_line_until_a_change_adds_to_it() {
 fn many_warnings_with_one_doubt_are_one_row() {
     let names = ["apples", "bread", "cheese", "dates"];
     let repo = cluster(&core("Namespace", "shop"));
-    repo.write("cluster/vendor.yaml", remote("vendor"));
+    repo.write("cluster/vendor.yaml", remote("platform"));
 
     for name in names {
         repo.write(
@@ -220,7 +239,7 @@ fn many_warnings_with_one_doubt_are_one_row() {
     let report = run(&repo, &["check"]);
     assert_eq!(report.matches("[FL-G001]").count(), 1, "{report}");
     assert!(
-        report.contains("`flux-system/vendor` may create it"),
+        report.contains("`flux-system/platform` may create it"),
         "{report}"
     );
 }
@@ -339,11 +358,11 @@ fn a_source_that_the_bootstrap_applies_may_provide_the_variables_of_the_root() {
     let repo = cluster(&core("Namespace", "shop"));
     repo.write(
         "cluster/flux-system/gotk-sync.yaml",
-        root.clone() + &remote("vendor"),
+        root.clone() + &remote("platform"),
     );
     assert_finds(&repo, &[], &["warning FL-S002"]);
     repo.write("cluster/flux-system/gotk-sync.yaml", root);
-    repo.write("cluster/vendor.yaml", remote("vendor"));
+    repo.write("cluster/vendor.yaml", remote("platform"));
     assert_finds(&repo, &[], &["error FL-S002"]);
 }
 
