@@ -19,6 +19,7 @@ use crate::project::checkout::Checkout;
 pub use crate::project::line_endings::restore_line_endings;
 pub use crate::project::merge::{Merge, merge_into, merge_of, own_tree};
 pub use crate::project::own_files::{OwnFile, own_file};
+pub use crate::project::records::{is_record, use_records_of, with_records};
 pub use crate::project::sides::{
     align_base, at_commit, gate_updates, has_own_config, own_config_text,
 };

@@ -80,6 +80,7 @@ pub mod internal {
     pub use crate::cache::{Unstored, evict, retained, summaries};
     pub use crate::entrypoint::owners::{Scanned, owners};
     pub use crate::inputs::mirror::{CopyOrigin, open_index};
+    pub use crate::inputs::records::Records;
     pub use crate::objects::controllers::arguments::{ArgumentFault, BadArgument};
     pub use crate::objects::controllers::{
         Argument, Process, configured as configured_processes, defined_by as processes_of_object,

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use ecow::EcoString;
+use config::internal::Record;
+use ecow::{EcoString, eco_format};
 
 use crate::{Object, RenderedEntrypoint};
 
@@ -80,6 +81,33 @@ pub enum Provision {
     /// The source of a root, whose manifest no build includes.
     #[doc(hidden)]
     ManualSource(ManualSource),
+    /// Whatever the record of the cluster lists.
+    #[doc(hidden)]
+    Record(Recorded),
+}
+
+/// The record of a cluster.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Recorded(pub Arc<Record>);
+
+impl Eq for Recorded {}
+
+/// Returns the record of an entrypoint's own cluster. It says nothing about remote ones.
+pub fn record(rendered: &RenderedEntrypoint) -> Option<&Record> {
+    let mut facts = rendered.bootstrap_facts.iter().rev();
+    facts.find_map(|fact| match &fact.provides {
+        Provision::Record(record) => Some(&*record.0),
+        _ => None,
+    })
+}
+
+/// Returns the note that `subject` comes from a record, with the way to refresh that.
+pub fn cite_record(record: &Record, subject: &str) -> EcoString {
+    let command = format!("fluxlint externals {}", record.entrypoint);
+    eco_format!(
+        "{subject} is from the record of the cluster; if it has changed, run `{}`",
+        command.trim_end()
+    )
 }
 
 /// The manifest of a source that is applied by hand.

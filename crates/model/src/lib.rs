@@ -78,7 +78,7 @@ pub mod internal {
         ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
     pub use crate::automation::{ImageWriter, MarkedValue};
-    pub use crate::bootstrap::{ManualSource, manual_sources};
+    pub use crate::bootstrap::{ManualSource, Recorded, cite_record, manual_sources, record};
     pub use crate::cluster_path::{
         are_peers, identifying_words, is_cluster_directory, is_cluster_name, is_shared, is_unused,
     };

@@ -24,6 +24,12 @@ pub struct Versions {
     /// Whether an upgrade to `flux` replaces the CRDs of Flux that the repository renders.
     #[doc(hidden)]
     pub replaces_flux_crds: bool,
+    /// Whether `kubernetes` comes from the record of the cluster.
+    #[doc(hidden)]
+    pub kubernetes_is_recorded: bool,
+    /// Whether `flux` comes from the record of the cluster.
+    #[doc(hidden)]
+    pub flux_is_recorded: bool,
     oldest_kubernetes: u16,
     oldest_flux: u16,
 }
@@ -52,6 +58,8 @@ impl Versions {
             flux: flux.unwrap_or(Self::NEWEST_FLUX),
             flux_is_guess: flux.is_none(),
             replaces_flux_crds: false,
+            kubernetes_is_recorded: false,
+            flux_is_recorded: false,
             oldest_kubernetes: OLDEST_KUBERNETES,
             oldest_flux: OLDEST_FLUX,
         }

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 
 use ecow::EcoString;
-use engine::internal::BaselineSource;
+use engine::internal::{BaselineSource, is_record, use_records_of};
 use engine::{Error, Project, Snapshot};
 use report::internal::review::SettingsEdit;
 use vfs::{Kind, Memory, Overlay, Tree};
@@ -14,7 +14,8 @@ use crate::outline::Outline;
 
 const CATALOG: &str = ".fluxlint/catalog/";
 
-/// The edits to the configuration, the baseline, the catalog, schemas and suppression comments.
+/// The edits to the configuration, the baseline, the catalog, the records of clusters, schemas and
+/// suppression comments.
 #[derive(Default)]
 pub(crate) struct EditedSettings {
     /// The edited files of settings.
@@ -52,6 +53,9 @@ impl EditedSettings {
             edits.files.push(name.clone());
             edits.restore(&revisions.base, name.clone());
         }
+        edits
+            .files
+            .extend(changed.iter().filter(|name| is_record(name)).cloned());
         edits.add_schemas(&revisions.head, changed);
         edits.add_comments(committed);
         Ok(edits)
@@ -215,6 +219,7 @@ impl EditedSettings {
             head: committed.head.with_tree(tree),
             ..committed.clone()
         };
+        use_records_of(&mut revisions.head, &committed.base);
 
         let mut is_approximate = false;
         if let Some(text) = &self.config {

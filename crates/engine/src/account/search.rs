@@ -204,7 +204,9 @@ impl Search<'_> {
             .filter_map(|root| root.object.as_deref())
             .filter(|root| rendered.given.contains(&root.identity))
             .chain(model::internal::manual_sources(rendered))
-            .filter_map(|object| Some(source_map.location(object.node.span)?.file));
+            .filter_map(|object| Some(source_map.location(object.node.span)?.file))
+            // Nobody applies the copy in a record.
+            .filter(|file| !crate::project::records::is_record(file));
         self.found.add_rendered(&rendered.entrypoint, files);
     }
 

@@ -178,6 +178,9 @@ fn on_disk(
     if project.tree().real(&file.name) != file.name {
         return Err("the file is a symbolic link".into());
     }
+    if crate::project::records::is_record(&file.name) {
+        return Err("the object is only in the cluster, so edit it there".into());
+    }
     if line_endings::is_skipped(project, &file.name) {
         return Err(format!("{} is not checked out", file.name));
     }

@@ -8,6 +8,7 @@ mod declarations;
 pub(crate) mod line_endings;
 pub(crate) mod merge;
 pub(crate) mod own_files;
+pub(crate) mod records;
 pub(crate) mod revision;
 pub(crate) mod sides;
 mod unreadable;
@@ -101,6 +102,10 @@ pub struct Project {
     pub(crate) is_base: bool,
     /// What the head declares about the cluster, if this is a base with another configuration.
     pub(crate) head_declarations: Option<Arc<Declarations>>,
+    /// The files in which to look for the records of clusters, if not in `tree`.
+    records: Option<Tree>,
+    /// The files with the records of the head, if this is a base.
+    head_records: Option<Tree>,
     /// Whether the configured Flux version replaces the one that the repository installs.
     pub(crate) upgrades_flux: bool,
     /// Whether plain manifests are validated as kustomize-controller applies them.
@@ -202,6 +207,8 @@ impl Project {
             revision: None,
             is_base: false,
             head_declarations: None,
+            records: None,
+            head_records: None,
             upgrades_flux: false,
             applies_like_flux: false,
             has_own_config: false,
@@ -295,6 +302,7 @@ impl Project {
         let mut base = Project {
             is_base: true,
             head_declarations: Declarations::new(self, head).map(Arc::new),
+            head_records: Some(head.record_tree().clone()),
             ..self.clone()
         };
         if let Ok(Some(file)) = crate::packages::requested(head, requested) {

@@ -20,7 +20,7 @@ pub fn gate_updates(head: &mut Project, gated: config::internal::Gated) {
     head.config.extensions.updates.gated = gated;
 }
 
-/// Returns a project with the files of another commit, and its own configuration.
+/// Returns a project with the files of another commit, and its own configuration and records.
 ///
 /// # Errors
 ///
@@ -32,6 +32,7 @@ pub fn at_commit(project: &Project, commit: &str) -> Result<Project, Error> {
         tree,
         revision: Some(commit.into()),
         merge: None,
+        records: Some(project.record_tree().clone()),
         ..project.clone()
     })
 }

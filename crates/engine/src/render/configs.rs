@@ -1,6 +1,9 @@
 //! The configuration of a snapshot, by entrypoint.
 
-use config::internal::Configuration;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use config::internal::{Configuration, Record};
 use ecow::EcoString;
 
 use crate::analysis::kyverno::Program;
@@ -25,6 +28,16 @@ impl Configs {
     pub fn of_mut(&mut self, entrypoint: &str) -> &mut Configuration {
         let own = self.own.iter_mut().find(|(path, _)| path == entrypoint);
         own.map_or(&mut self.shared, |(_, config)| config)
+    }
+
+    /// Gives entrypoints the records of their clusters.
+    pub fn set_records(&mut self, records: &BTreeMap<EcoString, Arc<Record>>) {
+        for (entrypoint, record) in records {
+            if self.own.iter().all(|(path, _)| path != entrypoint) {
+                self.own.push((entrypoint.clone(), self.shared.clone()));
+            }
+            self.of_mut(entrypoint).record = Some(record.clone());
+        }
     }
 
     /// Iterates over all configurations for modification.

@@ -36,13 +36,17 @@ pub(crate) fn load(
         rewrites: network::url_rewrites(project),
     };
 
+    let mut records = repository.worlds.iter().filter_map(model::internal::record);
+    let knows_platforms =
+        !config.images.platforms.is_empty() || records.any(|it| !it.platforms.is_empty());
+
     let mut notices = unused_platforms(&config.images);
     let statuses = look_up(
         repository,
         &config.images.verify,
         "verify",
         &mut notices,
-        |image| registries.status(image, !config.images.platforms.is_empty()),
+        |image| registries.status(image, knows_platforms),
     );
 
     let files = look_up(

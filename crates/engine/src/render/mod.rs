@@ -21,6 +21,7 @@ use supply::{LookupLog, Network, Recording, Rewriting};
 use vfs::GitRepository;
 
 use self::configs::Configs;
+use crate::project::records::Records;
 use crate::project::revision;
 use crate::shard::Plan;
 use crate::{
@@ -148,6 +149,9 @@ impl Project {
         let progress = options.progress.unwrap_or(&|_| {});
         let args = self.config().controllers.effective_args();
         let cache = options.cache.clone().unwrap_or_default();
+        let records = Records::read(self, &cache)?;
+        configs.set_records(&records.for_render.by_entrypoint);
+
         let head_settings = self.head_declarations.as_ref().and_then(|it| it.versions());
         let own_settings: Vec<_> = configs
             .own
@@ -173,6 +177,7 @@ impl Project {
             entrypoints: &own_settings,
             roots: &roots,
             head_settings: head_settings.as_ref(),
+            records: Some(&records.for_render),
         };
 
         let (mut repository, packages) = match &cluster_file {
@@ -233,6 +238,8 @@ impl Project {
             });
         }
 
+        records.attach(&mut configs, &mut repository.worlds);
+
         let is_empty = match &shard {
             Some(shard) => shard.entrypoints.is_empty(),
             None => repository.worlds.is_empty(),
@@ -244,6 +251,7 @@ impl Project {
 
         let mut notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;
         notices.extend(self.notices());
+        notices.extend(records.notices(self, &repository.worlds));
 
         let directory = self.root().filter(|_| self.revision().is_none());
         notices.extend(crate::project::catalog::skipped_files(

@@ -16,6 +16,7 @@ pub(crate) mod owners;
 mod patched;
 mod provisioned;
 mod reading;
+pub(crate) mod recorded;
 pub(crate) mod roots;
 pub(crate) mod scan;
 mod siblings;

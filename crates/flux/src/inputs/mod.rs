@@ -2,4 +2,5 @@
 
 pub(crate) mod engine;
 pub(crate) mod mirror;
+pub(crate) mod records;
 pub(crate) mod settings;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
 use config::Pattern;
+use config::internal::Record;
 use ecow::{EcoString, eco_format};
 use helm::internal::CapabilityReads;
 use kubeapi::Release;
@@ -63,6 +64,20 @@ impl Apis {
             .entry(cluster.clone())
             .or_default()
             .extend(registered.iter().cloned());
+    }
+
+    /// Registers the APIs that the entrypoint's own cluster served when it ran `kubernetes`.
+    pub fn add_recorded(&mut self, record: &Record, kubernetes: Option<&str>) {
+        let is_same_release = kubernetes.and_then(Release::parse) == Some(self.release);
+        let registered = self.registered.entry(EcoString::new()).or_default();
+
+        for (api_version, kinds) in &record.apis {
+            // An upgrade may remove a built-in API.
+            if is_same_release || !kubeapi::is_builtin(kubeapi::split_api_version(api_version).0) {
+                registered.insert(api_version.clone());
+                registered.extend(kinds.iter().map(|kind| format!("{api_version}/{kind}")));
+            }
+        }
     }
 
     /// Returns the cluster's capabilities, reusing `before` if they are unchanged.

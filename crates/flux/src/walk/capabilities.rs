@@ -36,11 +36,14 @@ impl Round {
 }
 
 impl Walk<'_> {
-    /// Collects the APIs that components register, and the queried APIs in
+    /// Collects the APIs that components register, the recorded ones, and the queried APIs in
     /// `externals.crdGroups`.
     pub(super) fn capabilities(&self) -> Round {
         let settings = self.workspace.settings_of(&self.entrypoint.path);
         let mut apis = Apis::new(Some(&self.kube_version()));
+        if let Some(record) = self.record() {
+            apis.add_recorded(record, self.recorded_kubernetes());
+        }
         for slot in reachable(&self.slots) {
             apis.add(&slot.target_cluster, &confirmed_apis(slot));
             let declared = slot.api_queries.declared(&settings.crd_groups);

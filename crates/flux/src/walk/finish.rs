@@ -84,6 +84,7 @@ impl Walk<'_> {
             self.report_stale_path(root);
             self.report_unusable_files(root);
         }
+        self.report_omitted_fields(&mut components);
 
         let slots = (0..)
             .map(model::ComponentId::new)

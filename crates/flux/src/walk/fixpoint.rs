@@ -39,6 +39,8 @@ pub(crate) struct Walk<'a> {
     pub flux_pin: Option<Pin>,
     /// The Kubernetes version in the provisioning files.
     pub kubernetes_pin: Option<Pin>,
+    /// Whether the version in `hints` comes from the record of the cluster.
+    pub flux_is_recorded: bool,
     /// The releases that the manifests allow, once they have been inferred.
     pub possible_versions: Option<model::Versions>,
     /// Whether the root and its source are explicit or have already been inferred.
@@ -81,6 +83,7 @@ impl<'a> Walk<'a> {
             flags: model::ControllerFlags::default(),
             flux_pin: versions::select(pins, Product::Flux, &entrypoint.path),
             kubernetes_pin: versions::select(pins, Product::Kubernetes, &entrypoint.path),
+            flux_is_recorded: false,
             possible_versions: None,
             over_limit: FxHashMap::default(),
             recursive: 0,

@@ -120,13 +120,53 @@ impl Walk<'_> {
             let what = eco_format!(
                 "`entrypoints[].roots` names `{file}`, which is missing or has no Flux Kustomization or source"
             );
-            root.problems.push(Problem::RenderGap {
-                what: what.clone(),
-                span: Span::NONE,
-            });
-            if let State::Rendered(rendered) = &mut root.state {
-                root.state = State::Partial(std::mem::take(rendered), what);
-            }
+            mark_incomplete(root, what, Span::NONE);
         }
+    }
+
+    /// Whether the record of the cluster confirms the main root.
+    pub(super) fn is_root_recorded(&self) -> bool {
+        let own = &self.entrypoint.bootstrap.kustomization.identity;
+        let mut roots = self.record().into_iter().flat_map(|record| &record.roots);
+        self.entrypoint.has_known_root()
+            && roots.any(|root| {
+                let metadata = |key| root.manifest.str_at(&["metadata", key]).unwrap_or_default();
+                root.manifest.str_at(&["kind"]) == Some("Kustomization")
+                    && own.namespace == metadata("namespace")
+                    && own.name == metadata("name")
+            })
+    }
+
+    /// Marks each root as incomplete that is built without fields which the record omits.
+    pub(super) fn report_omitted_fields(&self, components: &mut [Component]) {
+        let roots = self.record().into_iter().flat_map(|record| &record.roots);
+        for root in roots.filter(|root| !root.omitted.is_empty()) {
+            let span = root.manifest.span;
+            let is_own = |it: &&mut Component| {
+                it.object
+                    .as_ref()
+                    .is_some_and(|object| object.node.span == span)
+            };
+            let Some(component) = components.iter_mut().find(is_own) else {
+                continue;
+            };
+
+            let fields = Vec::from_iter(root.omitted.iter().map(|it| format!("`spec.{it}`")));
+            let what = eco_format!(
+                "the record of the cluster omits {}; run `fluxlint externals --values`",
+                fields.join(", ")
+            );
+            mark_incomplete(component, what, span);
+        }
+    }
+}
+
+fn mark_incomplete(root: &mut Component, what: EcoString, span: Span) {
+    root.problems.push(Problem::RenderGap {
+        what: what.clone(),
+        span,
+    });
+    if let State::Rendered(rendered) = &mut root.state {
+        root.state = State::Partial(std::mem::take(rendered), what);
     }
 }

@@ -47,6 +47,8 @@ pub use new_address::with_new_addresses;
 use crate::cache::Unstored;
 use crate::entrypoint::discovery::Evidence;
 use crate::entrypoint::owners::Scanned;
+use crate::entrypoint::recorded;
+use crate::inputs::records::Records;
 use crate::release::compose::effects::{Charts, LiveReleases};
 use crate::repository::build_inputs::BuildInputs;
 use crate::repository::files::FileLog;
@@ -144,6 +146,8 @@ pub struct WalkOptions<'a> {
     /// The settings of the head, if this is the base of a comparison. Charts are rendered with its
     /// Kubernetes version unless this revision specifies one.
     pub head_settings: Option<&'a Settings>,
+    /// What each cluster has outside Git. They must have been created for `cache`.
+    pub records: Option<&'a Records>,
 }
 
 impl<'a> WalkOptions<'a> {
@@ -165,6 +169,7 @@ impl<'a> WalkOptions<'a> {
             entrypoints: &[],
             roots: &[],
             head_settings: None,
+            records: None,
         }
     }
 }
@@ -204,6 +209,11 @@ pub fn render_with(
             options.unstored.unwrap_or(&cache.unstored),
             secret_values,
         );
+    }
+
+    workspace.records = options.records;
+    if let Some(records) = options.records {
+        workspace.source_map.include(&records.source_map);
     }
 
     let scanned = options
@@ -247,7 +257,7 @@ fn render_workspace(
         return (repository, Charts::default(), FileLog::default());
     };
 
-    let (entrypoints, requested) = {
+    let (mut entrypoints, requested) = {
         let mut discovery = evidence.discovery();
         discovery.configured_roots = roots;
         discovery.resolve(&settings.entrypoints, directories)
@@ -256,6 +266,13 @@ fn render_workspace(
     let mut kept = Vec::from_iter(defined.map(|one| one.path.clone()));
     kept.extend_from_slice(&requested);
     let root_files = manual_roots::files(&entrypoints, &source_map);
+
+    for entrypoint in &mut entrypoints {
+        if let Some(record) = workspace.record_of(&entrypoint.path) {
+            // Shards divide the entrypoints without reading records, so a record removes none.
+            kept.extend(recorded::adopt(entrypoint, record));
+        }
+    }
 
     let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) = entrypoints
         .into_par_iter()

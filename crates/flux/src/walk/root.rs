@@ -19,6 +19,10 @@ use crate::walk::plan::{ComponentInputs, Plan};
 impl Walk<'_> {
     /// Whether the entrypoint may be no cluster, or only a part of one.
     pub(super) fn is_guessed(&self) -> bool {
+        if self.is_root_recorded() {
+            return false;
+        }
+
         let looks_partial = || self.entrypoint.bootstrap.is_add_on || self.placeholder().is_some();
         // A wrong guess must not lower the errors of a change.
         !self.entrypoint.has_manifest() || !self.workspace.is_comparison && looks_partial()

@@ -1,6 +1,8 @@
-//! Chooses between the configured, rendered, pinned and inferred versions of an entrypoint.
+//! Chooses between the configured, rendered, pinned, recorded and inferred versions of an entrypoint.
 
+use config::internal::Record;
 use ecow::{EcoString, eco_format};
+use model::internal::cite_record;
 use model::{State, Versions};
 
 use crate::objects::flux_version::{self, FluxHints};
@@ -14,8 +16,22 @@ impl Walk<'_> {
     /// Returns the specified releases, or else the possible ones.
     pub(super) fn versions(&self) -> Versions {
         let possible = self.possible_versions.unwrap_or_default();
-        Versions::new(self.specified_kubernetes(), self.hints.version.as_deref())
-            .within(possible.possible_kubernetes(), possible.possible_flux())
+        let (specified, recorded) = (self.specified_kubernetes(), self.recorded_kubernetes());
+
+        let mut versions = Versions::new(specified.or(recorded), self.hints.version.as_deref());
+        versions.kubernetes_is_recorded = specified.is_none() && recorded.is_some();
+        versions.flux_is_recorded = self.flux_is_recorded;
+        versions.within(possible.possible_kubernetes(), possible.possible_flux())
+    }
+
+    pub(super) fn record(&self) -> Option<&Record> {
+        Some(self.workspace.record_of(&self.entrypoint.path)?)
+    }
+
+    /// Returns the version with its suffix, such as `-gke.1`, which some charts look for.
+    pub(super) fn recorded_kubernetes(&self) -> Option<&str> {
+        let version = self.record()?.kubernetes.as_ref()?.trim_start_matches('v');
+        kubeapi::Release::parse(version).map(|_| version)
     }
 
     /// Takes the Flux version from ranges, charts and images, unless something more exact names it.
@@ -36,6 +52,16 @@ impl Walk<'_> {
             && let Some(version) = installers.version()
         {
             self.hints.version = Some(version);
+        }
+
+        // Even a range in Git takes precedence, because widening it upgrades the cluster.
+        self.flux_is_recorded = false;
+        if self.hints.version.is_none()
+            && let Some(version) = self.record().and_then(|record| record.flux.as_ref())
+            && flux_version::is_exact(version)
+        {
+            self.hints.version = Some(version.as_str().into());
+            self.flux_is_recorded = true;
         }
     }
 
@@ -109,6 +135,7 @@ impl Walk<'_> {
                 .kube_version(&self.entrypoint.path)
         };
         let specified = self.specified_kubernetes().or_else(of_head);
+        let specified = specified.or_else(|| self.recorded_kubernetes());
         specified.map_or_else(|| self.versions().kubernetes.to_string(), str::to_owned)
     }
 
@@ -149,6 +176,22 @@ impl Walk<'_> {
             }
             _ => kubernetes.map(|pin| describe("Kubernetes", pin)),
         };
-        std::iter::once(flux).chain(kubernetes)
+
+        let mut reasons = Vec::from_iter(kubernetes);
+        match self.record() {
+            Some(record) if versions.flux_is_recorded => {
+                reasons.insert(0, cite_record(record, &format!("Flux 2.{}", versions.flux)));
+            }
+            _ => reasons.insert(0, flux),
+        }
+        if let Some(record) = self.record()
+            && versions.kubernetes_is_recorded
+        {
+            reasons.push(cite_record(
+                record,
+                &format!("Kubernetes {}", versions.kubernetes),
+            ));
+        }
+        reasons.into_iter()
     }
 }

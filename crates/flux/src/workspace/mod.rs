@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use config::contract::Contract;
+use config::internal::Record;
 use ecow::{EcoString, eco_format};
 use kustomize::Documents;
 use model::internal::Summaries;
@@ -21,6 +22,7 @@ use crate::inputs::mirror::url::canonical_url;
 use crate::inputs::mirror::{
     BucketAddress, Checkout, FailedRequest, Mirror, SourceRequest, failed_request,
 };
+use crate::inputs::records::Records;
 use crate::objects::source::definition::{FileFilter, IgnoreRules};
 use crate::release::chart::{self, ChartCache, ChartRequest, LazyChart, LoadError};
 use crate::release::compose::effects::{LiveReleases, ReleaseLog};
@@ -108,6 +110,7 @@ pub(crate) struct Workspace<'a> {
     pub entrypoint_settings: &'a [(EcoString, Settings)],
     /// The settings of the head, if this is the base of a comparison.
     pub head_settings: Option<&'a Settings>,
+    pub records: Option<&'a Records>,
     pub source_map: Arc<SourceMap>,
     pub controller_args: config::ControllerArgs,
     /// Whether components are built even if they are suspended or not applied.
@@ -144,6 +147,7 @@ impl<'a> Workspace<'a> {
             shared_settings: settings,
             entrypoint_settings: &[],
             head_settings: None,
+            records: None,
             source_map,
             controller_args: config::ControllerArgs::default(),
             builds_inactive: false,
@@ -501,6 +505,11 @@ impl<'a> Workspace<'a> {
         let mut all = self.entrypoint_settings.iter();
         all.find(|(path, _)| path == entrypoint)
             .map_or(self.shared_settings, |(_, settings)| settings)
+    }
+
+    /// Returns the record of an entrypoint's cluster.
+    pub fn record_of(&self, entrypoint: &str) -> Option<&'a Arc<Record>> {
+        self.records?.by_entrypoint.get(entrypoint)
     }
 
     /// Whether a URL refers to this repository.
