@@ -104,18 +104,16 @@ impl Context<'_> {
                 .export;
 
             let objects = graph.linked().component(export.component)?.objects();
-            let versions = objects
-                .get(export.object?)?
-                .node
-                .path(&["spec", "versions"])?;
-            let own = versions
-                .items()
-                .iter()
-                .find(|it| it.str_at(&["name"]) == Some(version))?;
-            own.path(&["schema", "openAPIV3Schema"]).cloned()
+            schema_of_version(&objects.get(export.object?)?.node, version)
         });
+        let recorded = || {
+            graphs().find_map(|graph| {
+                let crd = model::internal::record(graph.entrypoint())?.crd(group, self.kind)?;
+                schema_of_version(crd.manifest().ok()?, version)
+            })
+        };
 
-        of_crd.or_else(|| {
+        of_crd.or_else(recorded).or_else(|| {
             let path = schema::catalog_path(api_version, self.kind)?;
             let text = graphs().find_map(|it| it.entrypoint().community_schemas.get(&path))?;
             yaml::from_json(text, FileId::NONE).ok()
@@ -172,4 +170,10 @@ impl Context<'_> {
 
         kinds
     }
+}
+
+fn schema_of_version(crd: &Node, version: &str) -> Option<Node> {
+    let mut versions = crd.path(&["spec", "versions"])?.items().iter();
+    let own = versions.find(|it| it.str_at(&["name"]) == Some(version))?;
+    own.path(&["schema", "openAPIV3Schema"]).cloned()
 }

@@ -86,6 +86,7 @@ struct Key {
     check: Check,
     object: ByAddress<Node>,
     crds: Vec<ByAddress<Node>>,
+    recorded_crd: Option<[u8; 32]>,
     owner: ComponentKey,
     apply: Apply,
     kubernetes: Release,
@@ -104,6 +105,9 @@ impl Key {
                 .iter()
                 .map(|crd| ByAddress(crd.object.node.clone()))
                 .collect(),
+            recorded_crd: cluster
+                .definitions
+                .recorded_digest(&identity.group, &identity.kind),
             owner: applied.component.key.clone(),
             apply: applied.apply,
             kubernetes: cluster.kubernetes,

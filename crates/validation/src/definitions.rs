@@ -1,9 +1,13 @@
-//! The CRDs that are rendered for a cluster, and the choice of an object's schema.
+//! The CRDs that are rendered or recorded for a cluster, and the choice of an object's schema.
 
+use std::sync::OnceLock;
+
+use config::internal::{Record, record};
 use kubeapi::Crd;
 use model::{Object, ObjectId, RenderedEntrypoint, Versions};
 use rustc_hash::FxHashMap;
 use schema::{FluxRelease, Schema};
+use sha2::{Digest, Sha256};
 
 /// A rendered CRD.
 pub(crate) struct Definition<'a> {
@@ -12,10 +16,12 @@ pub(crate) struct Definition<'a> {
     pub object: &'a Object,
 }
 
-/// The rendered CRDs of one cluster.
+/// The CRDs of one cluster.
 pub(crate) struct Definitions<'a> {
     by_kind: FxHashMap<String, Vec<Definition<'a>>>,
     versions: Versions,
+    pub record: Option<&'a Record>,
+    record_digest: OnceLock<[u8; 32]>,
 }
 
 impl<'a> Definitions<'a> {
@@ -43,6 +49,11 @@ impl<'a> Definitions<'a> {
         Definitions {
             by_kind,
             versions: entrypoint.versions,
+            record: match cluster {
+                "" => model::internal::record(entrypoint),
+                _ => None,
+            },
+            record_digest: OnceLock::new(),
         }
     }
 
@@ -54,9 +65,34 @@ impl<'a> Definitions<'a> {
             .collect()
     }
 
-    /// Returns the schemas of a kind's distinct rendered CRDs, or else its embedded schema.
+    /// Returns the recorded CRD of a kind, unless Git has one. The schemas of Flux's own kinds follow
+    /// its version instead, which a change can upgrade.
+    pub fn recorded(&self, group: &str, kind: &str) -> Option<&'a record::Crd> {
+        let crd = self.record?.crd(group, kind)?;
+        (self.of(group, kind).is_empty() && schema::flux_controller(group, kind).is_none())
+            .then_some(crd)
+    }
+
+    /// Returns a digest that changes with the recorded CRD of a kind, if it has one.
+    pub fn recorded_digest(&self, group: &str, kind: &str) -> Option<[u8; 32]> {
+        let record = self.recorded(group, kind).and(self.record)?;
+        Some(*self.record_digest.get_or_init(|| {
+            let mut digest = Sha256::new();
+            record
+                .crds
+                .values()
+                .for_each(|crd| digest.update(crd.json()));
+            digest.finalize().into()
+        }))
+    }
+
+    /// Returns the schemas of a kind's distinct rendered CRDs, or else its recorded or embedded one.
     pub fn schemas(&self, api_version: &str, kind: &str) -> Vec<Schema> {
         let (group, version) = kubeapi::split_api_version(api_version);
+        if let Some(Ok(crd)) = self.recorded(group, kind).map(record::Crd::manifest) {
+            return Schema::from_crd(crd, version).into_iter().collect();
+        }
+
         let mut rendered = self.of(group, kind);
         if rendered.is_empty() {
             return self.embedded(api_version, kind).into_iter().collect();

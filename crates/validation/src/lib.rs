@@ -25,6 +25,7 @@ mod objects;
 mod pass;
 mod premise;
 mod proofs;
+mod recorded;
 mod secrets;
 mod served;
 mod spelling;

@@ -93,6 +93,13 @@ pub(crate) fn check_object(cluster: &Cluster<'_>, applied: &Applied<'_>) -> Vec<
             diagnostic.position = field.and_then(|it| it.in_text(cluster, applied));
         }
 
+        if [RuleId::UNKNOWN_FIELD, RuleId::SCHEMA_VIOLATION].contains(&fault.rule) {
+            diagnostic = diagnostic.citing_crd(cluster, applied);
+        }
+        if fault.violation.version_dependent {
+            diagnostic = diagnostic.citing_version(cluster, applied);
+        }
+
         match instance::effect(cluster, applied, &node, &fault.violation) {
             Effect::None => {}
             Effect::Unknown => {

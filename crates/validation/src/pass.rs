@@ -16,6 +16,7 @@ const PASSES: &[fn(&Cluster<'_>) -> Vec<Diagnostic>] = &[
     crate::admit::check,
     crate::expressions::check,
     crate::community::check,
+    crate::recorded::check,
     crate::composite::check,
     crate::spelling::check,
 ];

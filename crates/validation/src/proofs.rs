@@ -85,6 +85,13 @@ impl Cluster<'_> {
             digest.update(name.as_bytes());
         }
 
+        if let Some(recorded) = self
+            .definitions
+            .recorded_digest(&identity.group, &identity.kind)
+        {
+            digest.update(recorded);
+        }
+
         let crds = self.definitions.of(&identity.group, &identity.kind);
         let objects: Vec<ObjectId> = crds.iter().map(|crd| crd.id).chain([applied.id]).collect();
         for id in objects {

@@ -52,7 +52,8 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
     for ((api_version, kind), objects) in by_type {
         let (group, _) = kubeapi::split_api_version(api_version);
         let is_rendered = !cluster.definitions.of(group, kind).is_empty();
-        let unserved = if is_rendered {
+        let has_crd = is_rendered || cluster.definitions.recorded(group, kind).is_some();
+        let unserved = if has_crd {
             by_crd(cluster, api_version, kind)
         } else {
             by_release(cluster, api_version, kind)
@@ -98,6 +99,11 @@ pub(crate) fn check(cluster: &Cluster<'_>) -> Vec<Diagnostic> {
             diagnostic.is_silent = is_rendered && !cluster.entrypoint.standalone;
 
             let diagnostic = describe::rejected(cluster, applied, diagnostic, &error);
+            let diagnostic = if has_crd {
+                diagnostic.citing_crd(cluster, applied)
+            } else {
+                diagnostic.citing_version(cluster, applied)
+            };
             found.push(
                 unserved
                     .doubt
@@ -132,9 +138,16 @@ fn release(cluster: &Cluster<'_>, group: &str) -> (Product, u16) {
 fn by_crd(cluster: &Cluster<'_>, api_version: &str, kind: &str) -> Option<Unserved> {
     let (group, version) = kubeapi::split_api_version(api_version);
     let definitions = cluster.definitions.of(group, kind);
+    let recorded = match cluster.definitions.recorded(group, kind) {
+        Some(crd) => Some(kubeapi::Crd::read(crd.manifest().ok()?)?),
+        None => None,
+    };
+
     let served: Vec<_> = definitions
         .iter()
-        .flat_map(|definition| definition.crd.served())
+        .map(|definition| &definition.crd)
+        .chain(&recorded)
+        .flat_map(kubeapi::Crd::served)
         .collect();
     served
         .iter()
@@ -205,8 +218,13 @@ fn is_external(cluster: &Cluster<'_>, group: &str) -> bool {
         .any(|pattern| pattern.value.matches(group))
 }
 
-/// Whether the repository configures the API server of the entrypoint's cluster to serve a version.
+/// Whether the record or the repository shows that the entrypoint's cluster serves a version.
 fn is_enabled(cluster: &Cluster<'_>, api_version: &str) -> bool {
+    let record = cluster.definitions.record;
+    if record.is_some_and(|record| record.apis.contains_key(api_version)) {
+        return true;
+    }
+
     let (_, version) = kubeapi::split_api_version(api_version);
     let enables = |setting: &str| match setting.strip_prefix("api/") {
         Some(level) => level == "all" || version.contains(level),

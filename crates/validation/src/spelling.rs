@@ -96,7 +96,12 @@ fn reference<'a>(
     }
 
     let is_from_chart = applied.object.template.is_some();
-    if !cluster.definitions.of(&identity.group, kind).is_empty() {
+    if !cluster.definitions.of(&identity.group, kind).is_empty()
+        || cluster
+            .definitions
+            .recorded(&identity.group, kind)
+            .is_some()
+    {
         let schema = cluster.schema(applied).filter(|_| !is_from_chart);
         return schema.map(Reference::Enforced);
     }

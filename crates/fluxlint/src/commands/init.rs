@@ -119,6 +119,7 @@ fn set_up(
     if args.ci.is_none() {
         files.steps.extend(automerge.map(renovate::ci_step));
     }
+    files.steps.extend(record_step(&plan.analysis));
     files.hide_from_flux(&project.with_config(&config)?, &plan.analysis, &options)?;
 
     // It may have appeared while the repository was rendered.
@@ -502,6 +503,26 @@ fn guessed_roots(analysis: &Analysis) -> Option<String> {
             names.join(", ")
         )
     })
+}
+
+/// Suggests recording the first cluster that has no record. `init` itself contacts none.
+fn record_step(analysis: &Analysis) -> Option<String> {
+    let snapshot = analysis.snapshot();
+    if snapshot.packages().file.is_some() {
+        return None;
+    }
+
+    let all = snapshot.entrypoints();
+    let first = all
+        .iter()
+        .find(|it| model::internal::record(it).is_none())?;
+    let argument = match all {
+        [_] => String::new(),
+        _ => format!(" {}", report::clean(&first.entrypoint)),
+    };
+    Some(format!(
+        "if you can reach the cluster, run `fluxlint externals{argument}` to record what it has outside Git"
+    ))
 }
 
 /// Returns the last step after writing a configuration.

@@ -44,6 +44,7 @@ fn a_first_configuration_silences_what_it_declares() {
     run(&dir, &["check"]).code(1);
     run(&dir, &["init"]).success().stdout_eq(str![[r#"
 wrote [..]/.fluxlint.yaml: 1 entrypoint, 1 external resource
+next: if you can reach the cluster, run `fluxlint externals` to record what it has outside Git
 next: review `externals`, which fluxlint assumes to exist, and commit the result
 
 "#]]);

@@ -2,7 +2,36 @@
 
 use config::Images;
 use ecow::EcoString;
+use link::Linked;
 use yaml::Node;
+
+/// The platforms of a cluster's nodes.
+pub(crate) struct NodePlatforms<'a> {
+    /// Empty if they are unknown.
+    pub names: Vec<&'a str>,
+    /// The note for a finding, if they come from the record of the cluster.
+    pub citation: Option<EcoString>,
+}
+
+/// Returns the configured platforms, or else the recorded ones of a component's cluster.
+pub(crate) fn node_platforms<'a>(linked: &Linked<'a>, component: usize) -> NodePlatforms<'a> {
+    let mut names = Vec::from_iter(linked.config.images.platforms.iter().map(|it| it.as_str()));
+    let mut citation = None;
+
+    if names.is_empty()
+        && linked
+            .component(component)
+            .is_some_and(|it| it.cluster.is_empty())
+        && let Some(record) = model::internal::record(linked.world)
+    {
+        // Taints usually keep other pods off Windows nodes.
+        let recorded = record.platforms.iter().map(String::as_str);
+        names.extend(recorded.filter(|name| name.starts_with("linux/")));
+        citation = (!names.is_empty())
+            .then(|| model::internal::cite_record(record, "the list of the nodes' platforms"));
+    }
+    NodePlatforms { names, citation }
+}
 
 /// Whether a pod can be scheduled on a platform that its image does not support.
 pub(crate) fn lacks_platform(pod: &Node, available: &[EcoString], platform: &str) -> bool {

@@ -13,6 +13,7 @@ mod fixture;
 mod flux_versions;
 mod merges;
 mod random_merges;
+mod records;
 mod removals;
 mod roots;
 mod scenarios;

@@ -9,7 +9,7 @@ use yaml::Node;
 use crate::advice::premise::Premise;
 use crate::framework::supersession::Topic;
 use crate::message::message;
-use crate::query::platforms::lacks_platform;
+use crate::query::platforms::{lacks_platform, node_platforms};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -52,6 +52,7 @@ fn check_container(
 
     let status = linked.world.images.get(image);
     let is_invalid = status == Some(&ImageStatus::Invalid);
+    let (mut citation, mut may_avoid_nodes) = (None, false);
     let (problem, note, help): (EcoString, _, _) = match status {
         None => return,
         Some(ImageStatus::Invalid) => (
@@ -65,19 +66,19 @@ fn check_container(
             "correct the reference, or push the image",
         ),
         Some(ImageStatus::Found(available)) => {
-            let required = linked
-                .config
-                .images
-                .platforms
+            let nodes = node_platforms(linked, at);
+            let missing: Vec<_> = nodes
+                .names
                 .iter()
-                .map(|platform| platform.as_str());
-            let missing: Vec<_> = required
+                .copied()
                 .filter(|platform| lacks_platform(container.pod, available, platform))
                 .collect();
             if missing.is_empty() || available.is_empty() {
                 return;
             }
 
+            may_avoid_nodes = nodes.citation.is_some() && missing.len() < nodes.names.len();
+            citation = nodes.citation;
             (
                 eco_format!("is not available for {}", phrases::list(&missing)),
                 eco_format!(
@@ -100,7 +101,8 @@ fn check_container(
         .object(identity)
         .covers(is_invalid.then(|| Topic::InvalidImage(image.clone())))
         .at(span)
-        .detail(note);
+        .detail(note)
+        .details(citation);
 
     let field = |name| object.node.path(&["spec", name]);
     if field("replicas").and_then(Node::as_i64) == Some(0)
@@ -109,6 +111,10 @@ fn check_container(
         finding = finding
             .severity(Severity::Warning)
             .detail("the workload is scaled to zero or suspended");
+    } else if may_avoid_nodes {
+        finding = finding.premise(Premise::Unknown(
+            "taints may keep its pods off those nodes".into(),
+        ));
     } else if linked
         .component(at)
         .is_some_and(|component| !component.is_rendered())

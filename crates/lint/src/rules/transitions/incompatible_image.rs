@@ -11,7 +11,7 @@ use yaml::Node;
 use crate::checks::stored_data;
 use crate::checks::updates::containers;
 use crate::message::message;
-use crate::query::platforms::lacks_platform;
+use crate::query::platforms::{NodePlatforms, lacks_platform, node_platforms};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -117,7 +117,7 @@ fn mismatches(
     let old_image = update.old.as_ref().and_then(|old| updates.description(old));
     let platforms = |pod: &Node| {
         lost_platforms(
-            change.head,
+            &node_platforms(change.head, update.object.component().index()),
             pod,
             Sides {
                 base: old_image?,
@@ -165,7 +165,7 @@ fn mismatches(
 }
 
 fn lost_platforms(
-    linked: &Linked<'_>,
+    nodes: &NodePlatforms<'_>,
     pod: &Node,
     images: Sides<&ImageDescription>,
 ) -> Option<Mismatch> {
@@ -180,20 +180,15 @@ fn lost_platforms(
     let is_lost =
         |platform: &&str| lacks_platform(pod, new, platform) && !lacks_platform(pod, old, platform);
 
-    let configured = &linked.config.images.platforms;
-    let mut lost: Vec<&str> = if configured.is_empty() {
+    let mut lost: Vec<&str> = if nodes.names.is_empty() {
         COMMON_PLATFORMS.into_iter().filter(is_lost).collect()
     } else {
-        configured
-            .iter()
-            .map(|it| it.as_str())
-            .filter(is_lost)
-            .collect()
+        nodes.names.iter().copied().filter(is_lost).collect()
     };
 
     // Few clusters have nodes of the other platforms.
     let mut severity = Severity::Warning;
-    if lost.is_empty() && configured.is_empty() {
+    if lost.is_empty() && nodes.names.is_empty() {
         severity = Severity::Info;
         lost = old.iter().map(EcoString::as_str).filter(is_lost).collect();
     }
@@ -206,8 +201,11 @@ fn lost_platforms(
         severity,
         problem: eco_format!("is no longer available for {}", phrases::list(&lost)),
         note: "on such nodes, its pods fail with \"no match for platform in manifest\" or \"exec format error\"",
-        help: "keep the old image, or list the platforms of your nodes in `images.platforms`"
-            .into(),
+        help: match &nodes.citation {
+            Some(citation) => eco_format!("keep the old image: {citation}"),
+            None => "keep the old image, or list the platforms of your nodes in `images.platforms`"
+                .into(),
+        },
     })
 }
 
