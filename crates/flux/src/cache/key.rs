@@ -216,6 +216,7 @@ impl Key {
                 self.values(source, settings, summaries);
                 self.values(declaration, settings, summaries);
             }
+            ValuesSource::Recorded(entries) => self.digester.add(entries),
             ValuesSource::Declared(keys) => self.digester.add(keys),
             ValuesSource::UnknownName | ValuesSource::Missing => {}
         }

@@ -40,9 +40,10 @@ impl DerivedObjects {
                 ValuesSource::Extended(source, declaration) => [source, declaration]
                     .into_iter()
                     .any(|part| self.reach(object, std::slice::from_ref(&**part), settings)),
-                ValuesSource::Declared(_) | ValuesSource::UnknownName | ValuesSource::Missing => {
-                    false
-                }
+                ValuesSource::Recorded(_)
+                | ValuesSource::Declared(_)
+                | ValuesSource::UnknownName
+                | ValuesSource::Missing => false,
             })
     }
 

@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use config::internal::Record;
+use config::internal::record::{Lookup, Producer, fingerprint};
 use ecow::EcoString;
 use model::{Object, Reference};
 use rustc_hash::FxHashMap;
@@ -44,6 +46,8 @@ pub(crate) enum ValuesSource {
     External(usize),
     /// A Secret that is declared external, with these keys (`None` if unknown).
     Declared(Option<Vec<EcoString>>),
+    /// The keys in the cluster's record, each with its value if that is recorded too.
+    Recorded(Vec<(EcoString, Option<EcoString>)>),
     /// A source, and the declaration of further keys that something outside Git adds to it.
     Extended(Box<ValuesSource>, Box<ValuesSource>),
     /// The reference contains an unknown value and cannot be resolved.
@@ -69,6 +73,7 @@ impl ValuesSource {
                 .into_iter()
                 .any(|field| object.node.path(&[field, key]).is_some()),
             ValuesSource::Runtime(_, Some(keys)) => keys.iter().any(|own| own == key),
+            ValuesSource::Recorded(entries) => entries.iter().any(|(own, _)| own == key),
             _ => false,
         }
     }
@@ -86,6 +91,7 @@ impl PartialEq for ValuesSource {
             (ValuesSource::Runtime(_, a), ValuesSource::Runtime(_, b)) => a == b,
             (ValuesSource::External(a), ValuesSource::External(b)) => a == b,
             (ValuesSource::Declared(a), ValuesSource::Declared(b)) => a == b,
+            (ValuesSource::Recorded(a), ValuesSource::Recorded(b)) => a == b,
             (ValuesSource::Extended(a, x), ValuesSource::Extended(b, y)) => a == b && x == y,
             (ValuesSource::UnknownName, ValuesSource::UnknownName)
             | (ValuesSource::Missing, ValuesSource::Missing) => true,
@@ -135,12 +141,19 @@ fn generated(object: &Arc<Object>) -> Option<Provider> {
     })
 }
 
+fn key_of(producer: &Producer) -> [&str; 3] {
+    [&producer.kind, &producer.namespace, &producer.name]
+}
+
 /// All ConfigMaps and Secrets of an entrypoint, by cluster and name.
 pub(crate) struct Values<'a> {
     settings: &'a Settings,
     /// The substitutions of all entrypoints, which [`ValuesSource::External`] indexes.
     substitutions: &'a [crate::ExternalSubstitution],
     known: FxHashMap<InCluster<Target>, ValuesSource>,
+    record: Option<&'a Record>,
+    /// The objects from which operators derive recorded ones, by kind, namespace and name.
+    producers: FxHashMap<[&'a str; 3], Arc<Object>>,
 }
 
 impl<'a> Values<'a> {
@@ -149,6 +162,37 @@ impl<'a> Values<'a> {
             settings,
             substitutions,
             known: FxHashMap::default(),
+            record: None,
+            producers: FxHashMap::default(),
+        }
+    }
+
+    /// Adds the record of the entrypoint's own cluster, to which Flux applies `objects`.
+    pub fn add_record<'o>(
+        &mut self,
+        record: &'a Record,
+        objects: impl Iterator<Item = &'o Arc<Object>>,
+    ) {
+        self.record = Some(record);
+
+        let entries = record
+            .objects("", "Secret")
+            .chain(record.objects("", "ConfigMap"));
+        let wanted: FxHashMap<[&str; 3], &'a Producer> = entries
+            .filter_map(|(.., entry)| entry.producer.as_ref())
+            .map(|producer| (key_of(producer), producer))
+            .collect();
+        if wanted.is_empty() {
+            return;
+        }
+
+        for object in objects {
+            let identity = &object.identity;
+            if let Some(&producer) =
+                wanted.get(&[&*identity.kind, &*identity.namespace, &*identity.name])
+            {
+                self.producers.insert(key_of(producer), object.clone());
+            }
         }
     }
 
@@ -194,12 +238,63 @@ impl<'a> Values<'a> {
             return ValuesSource::UnknownName;
         }
 
-        match self.known.get(&InCluster::new(cluster.clone(), target)) {
-            Some(provided) => self.extend(provided.clone(), reference),
+        let in_git = self.known.get(&InCluster::new(cluster.clone(), target));
+        let recorded = cluster
+            .is_empty()
+            .then(|| self.recorded(reference, in_git))
+            .flatten();
+        match recorded.or_else(|| in_git.cloned()) {
+            Some(provided) => self.extend(provided, reference),
             None => self
                 .substitution(reference)
                 .map_or(ValuesSource::Missing, ValuesSource::External),
         }
+    }
+
+    /// Returns what the record says about an object, unless Git shows more.
+    fn recorded(
+        &self,
+        reference: &Reference,
+        in_git: Option<&ValuesSource>,
+    ) -> Option<ValuesSource> {
+        let Reference {
+            kind,
+            namespace,
+            name,
+            ..
+        } = reference;
+        let entry = match (self.record?.lookup("", kind, namespace, name), in_git) {
+            (Lookup::Present(entry), None) => entry,
+            (Lookup::Derived(entry, producer), None | Some(ValuesSource::Runtime(_, None))) => {
+                let object = self.producers.get(&key_of(producer))?;
+                if fingerprint(&object.node) != producer.fingerprint {
+                    return Some(ValuesSource::Runtime(object.clone(), None));
+                }
+                entry
+            }
+            _ => return None,
+        };
+        let Some(keys) = &entry.keys else {
+            return Some(ValuesSource::Declared(None));
+        };
+
+        // A value in the configuration overrides the record, so its key is left to the declaration.
+        let declaration = self
+            .substitution(reference)
+            .map(|at| &self.substitutions[at]);
+        let is_overridden = |key: &str| {
+            let mut declared = declaration.into_iter().flat_map(|it| &it.variables);
+            declared.any(|(name, value)| name == key && value.is_some())
+        };
+        let entries = keys.iter().filter(|key| !is_overridden(key)).map(|key| {
+            // Nothing would mask a Secret's value that someone has written into the record.
+            let value = entry.values.get(key).filter(|_| kind == "ConfigMap");
+            (
+                key.as_str().into(),
+                value.map(|value| value.as_str().into()),
+            )
+        });
+        Some(ValuesSource::Recorded(entries.collect()))
     }
 
     /// Adds the declared keys to a source. Server-side apply keeps the keys of other field managers.

@@ -325,6 +325,19 @@ impl BuildEnv<'_> {
                     open: external.variables.is_empty(),
                 }
             }
+            ValuesSource::Recorded(entries) => crate::ProvidedVariables {
+                provider: provider_name(),
+                variables: entries
+                    .iter()
+                    .cloned()
+                    .map(|(name, value)| Variable {
+                        name,
+                        value,
+                        span: reference.span,
+                    })
+                    .collect(),
+                open: false,
+            },
             ValuesSource::Extended(source, declaration) => {
                 let mut provided = self.variables_of(source, reference)?;
                 let mut declared = self.variables_of(declaration, reference)?.variables;

@@ -367,6 +367,16 @@ impl Slot {
         self.release = built.release;
     }
 
+    /// Returns the objects of the last build.
+    pub fn objects(&self) -> &[Arc<Object>] {
+        match &self.state {
+            State::Rendered(built) | State::Partial(built, _) | State::Failed(built) => {
+                &built.objects
+            }
+            State::Opaque(_) => &[],
+        }
+    }
+
     /// Whether the last build lacked its chart, a remote base or a remote file.
     pub fn lacks_remote_content(&self) -> bool {
         let is_lacking = |it: &Problem| {

@@ -294,6 +294,11 @@ impl<'a> Walk<'a> {
                 values.add(&slot.target_cluster, earlier.as_ref().unwrap_or(provider));
             }
         }
+
+        if let Some(record) = self.workspace.record_of(&self.entrypoint.path) {
+            let local = reachable(&self.slots).filter(|slot| slot.target_cluster.is_empty());
+            values.add_record(record, local.flat_map(Slot::objects));
+        }
         values
     }
 

@@ -224,6 +224,14 @@ impl<'a> Entry<'a> {
                 Some(value) => value,
                 None => return key_not_found(&keys(&object.node)),
             },
+            ValuesSource::Recorded(entries) => {
+                match entries.iter().find(|(key, _)| *key == self.key) {
+                    Some((_, Some(value))) => EntryValue::Text(value.clone()),
+                    None if self.optional => EntryValue::Skipped,
+                    // FL-R015 reports a missing key, and says how to refresh the record.
+                    _ => EntryValue::Unreadable(None),
+                }
+            }
             ValuesSource::Extended(source, declaration) => {
                 let is_declared = match &**declaration {
                     ValuesSource::Declared(Some(keys)) => keys.contains(&self.key),
