@@ -69,6 +69,14 @@ pub fn new_keys<'a>(
     head.new_keys(base, is_selected)
 }
 
+/// Whether the cluster's record decides which keys a Secret or ConfigMap has, or that it is absent.
+pub fn rests_on_record(linked: &Linked<'_>, resource: &ClusterResourceRef) -> bool {
+    linked.recorded_keys(resource).is_some()
+        || (linked.given.recorded.lacks(resource)
+            && !linked.given.has(resource)
+            && linked.exports.producers(resource).is_empty())
+}
+
 /// Returns the awaited objects that do not become healthy.
 pub fn unhealthy<'a>(linked: &'a Linked<'_>) -> &'a [Unhealthy] {
     &linked.runtime.unhealthy

@@ -128,7 +128,10 @@ impl<'a> Links<'a> {
         let confirm = |question| self.surroundings.confirm(question);
         let is_left_in_chart =
             || object.template.is_some() && !confirm(Question::HasValue(name.clone()));
-        let is_left_to_platform = || !confirm(Question::HasKind(group.clone(), kind.clone()));
+        let is_left_to_platform = || {
+            !confirm(Question::HasKind(group.clone(), kind.clone()))
+                && !confirm(Question::IsRecorded(group.clone(), kind.clone()))
+        };
 
         // A controller may refuse a target that does not have to exist.
         if link.depends_on_feature()

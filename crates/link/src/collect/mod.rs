@@ -15,6 +15,7 @@ pub(crate) mod links;
 pub(crate) mod namespaces;
 pub(crate) mod preexisting;
 pub(crate) mod rbac;
+pub(crate) mod recorded;
 pub(crate) mod settings;
 pub(crate) mod surroundings;
 pub(crate) mod workloads;

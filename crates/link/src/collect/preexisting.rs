@@ -9,6 +9,7 @@ use ecow::EcoString;
 use model::{Artifact, Component, RenderedEntrypoint};
 use rustc_hash::FxHashSet;
 
+use crate::collect::recorded::{InRecord, Recorded};
 use crate::types::{
     ClusterResourceRef, EvidenceLocation, ResourceRef, component_key, core_object, is_custom,
 };
@@ -38,6 +39,7 @@ pub struct Preexisting<'a> {
     /// Resources that the bootstrap installs in its own cluster.
     bootstrap: FxHashSet<ResourceRef>,
     catalog: Catalog,
+    pub(crate) recorded: Recorded<'a>,
     /// The platforms that the repository shows, found on first use.
     pub(crate) platforms: OnceLock<Vec<ShownPlatform>>,
 }
@@ -50,7 +52,7 @@ pub(crate) struct ShownPlatform {
 }
 
 impl<'a> Preexisting<'a> {
-    pub(crate) fn of(world: &RenderedEntrypoint, config: &'a Config, catalog: Catalog) -> Self {
+    pub(crate) fn of(world: &'a RenderedEntrypoint, config: &'a Config, catalog: Catalog) -> Self {
         let mut bootstrap: FxHashSet<ResourceRef> =
             world.given.iter().map(ResourceRef::of).collect();
         // A source that serves this repository but has no manifest comes from the bootstrap.
@@ -83,6 +85,7 @@ impl<'a> Preexisting<'a> {
         Preexisting {
             config,
             bootstrap,
+            recorded: Recorded::of(world, &catalog),
             catalog,
             platforms: OnceLock::new(),
         }
@@ -90,6 +93,12 @@ impl<'a> Preexisting<'a> {
 
     /// Whether a resource exists before Flux applies anything.
     pub fn has(&self, resource_ref: &ClusterResourceRef) -> bool {
+        self.has_without_record(resource_ref)
+            || matches!(self.recorded.lookup(resource_ref), InRecord::Present(_))
+    }
+
+    /// Like [`Self::has`], regardless of the cluster's record.
+    pub(crate) fn has_without_record(&self, resource_ref: &ClusterResourceRef) -> bool {
         self.has_bootstrap(resource_ref)
             || self.is_declared(resource_ref)
             || self.is_in_catalog(&resource_ref.item)

@@ -6,6 +6,7 @@ use std::cell::RefCell;
 
 use catalog::internal::Catalog;
 use catalog::pods;
+use config::internal::record::Lookup;
 use ecow::EcoString;
 use kubeapi::Scope;
 use model::internal::ByAddress;
@@ -39,6 +40,8 @@ pub(crate) enum Question {
     HasVolumeOf(EcoString),
     /// Whether any object of the group and kind is rendered.
     HasKind(EcoString, EcoString),
+    /// Whether the cluster's record lists the objects of the group and kind.
+    IsRecorded(EcoString, EcoString),
     /// Whether a name is a typo of that of a rendered object of the group and kind.
     ResemblesObject(EcoString, EcoString, EcoString),
     /// Whether a name is a typo of that of a created namespace.
@@ -187,6 +190,11 @@ impl<'a> Surroundings<'a> {
             Question::IsProduced(item) => !producers(item).is_empty(),
             Question::HasVolumeOf(class) => exports.has_volume_of(cluster, class),
             Question::HasKind(group, kind) => !exports.names(cluster, group, kind).is_empty(),
+            Question::IsRecorded(group, kind) => {
+                let record = model::internal::record(self.world);
+                cluster.is_empty()
+                    && record.is_some_and(|it| it.lookup(group, kind, "", "") != Lookup::Unknown)
+            }
             Question::ResemblesObject(group, kind, name) => {
                 let mut defined = exports.names(cluster, group, kind).iter();
                 defined.any(|(_, other)| is_typo(name, other))

@@ -6,6 +6,7 @@ use ecow::EcoString;
 use model::Object;
 use yaml::{Node, Span};
 
+use crate::collect::recorded::InRecord;
 use crate::lookup::linked::Linked;
 use crate::types::{
     ClusterResourceRef, Export, NameKey, ProducedBy, ResourceRef, Withheld, apply_policy,
@@ -58,10 +59,18 @@ impl Linked<'_> {
             .producers(target)
             .into_iter()
             .map(|export| self.keys_from(export, &target.item));
-        let created = produced
-            .chain(external)
-            .reduce(Keys::union)
-            .unwrap_or(Keys::Open);
+        let recorded = self.recorded_keys(target);
+        let is_recorded = recorded.is_some();
+        let created = match recorded {
+            // A declaration without keys adds none.
+            Some(keys) => external
+                .filter(|it| *it != Keys::Open)
+                .fold(keys, Keys::union),
+            None => produced
+                .chain(external)
+                .reduce(Keys::union)
+                .unwrap_or(Keys::Open),
+        };
 
         let merged = self
             .exports
@@ -77,10 +86,27 @@ impl Linked<'_> {
             .map(|object| self.exports.catalog.keys(resource(object)));
 
         match merged.fold(created, Keys::union) {
-            Keys::Known(keys) if keys.is_empty() && self.is_placeholder(target) => Keys::Open,
+            Keys::Known(keys) if keys.is_empty() && !is_recorded && self.is_placeholder(target) => {
+                Keys::Open
+            }
             Keys::Known(keys) if keys.iter().any(|key| is_undecided(key)) => Keys::Open,
             keys => keys.union(Keys::known(self.declared_variables(target))),
         }
+    }
+
+    /// Returns the keys in the cluster's record, unless Git shows them or may have changed them.
+    pub(crate) fn recorded_keys(&self, target: &ClusterResourceRef) -> Option<Keys> {
+        let (producer, entry) = match self.given.recorded.lookup(target) {
+            InRecord::Present(entry) => (None, entry?),
+            InRecord::Derived(producer, entry) => (Some(producer), entry?),
+            InRecord::Absent | InRecord::Unknown => return None,
+        };
+
+        let is_valid = self.exports.producers(target).iter().all(|export| {
+            export.id() == producer && self.keys_from(export, &target.item) == Keys::Open
+        });
+        let keys = entry.keys.as_ref()?.iter().map(|key| key.as_str().into());
+        is_valid.then(|| Keys::known(keys))
     }
 
     /// Iterates over the keys that `externals.substitutions` lists for a Secret or ConfigMap.

@@ -239,6 +239,7 @@ impl<'a> Linked<'a> {
         let resource = ClusterResourceRef::namespace(cluster, namespace);
         namespace == "kube-system"
             || self.given.is_declared(&resource)
+            || (self.given.recorded.has(&resource) && !self.given.has_bootstrap(&resource))
             || self.assumed.contains_key(&resource)
     }
 

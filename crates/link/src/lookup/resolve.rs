@@ -52,7 +52,7 @@ impl Linked<'_> {
         if let Target::Component(component) = self.target(import) {
             return Providers::Component(component);
         }
-        if import.place.item.is_undecided() || self.given.has(&import.place) {
+        if import.place.item.is_undecided() || self.given.has_without_record(&import.place) {
             return Providers::Given;
         }
         if import.cause == Cause::Controller {
@@ -96,6 +96,10 @@ impl Linked<'_> {
             }
         }
 
+        // A producer in Git comes first, because it also decides the order on an empty cluster.
+        if self.given.recorded.has(&import.place) {
+            return Providers::Given;
+        }
         Providers::Nothing
     }
 

@@ -9,8 +9,11 @@ use transition::Transition;
 use transition::internal::Doubt;
 use yaml::Span;
 
+use crate::collect::recorded::InRecord;
 use crate::lookup::linked::Linked;
-use crate::types::{ClusterResourceRef, Export, Missing, ProducedBy, ProviderEvidence, resource};
+use crate::types::{
+    ClusterResourceRef, Export, Missing, Need, ProducedBy, ProviderEvidence, resource,
+};
 
 /// What a cluster ran before the revision that is linked.
 #[derive(Clone, Copy)]
@@ -97,7 +100,7 @@ impl<'a> Base<'a> {
             return InBase::Missing(missing.clone());
         }
         let Some(evidence) = self.linked.assumed.get(resource) else {
-            return InBase::Absent;
+            return self.lookup_in_record(resource);
         };
 
         // A change to Git does not remove what was created outside it.
@@ -115,10 +118,38 @@ impl<'a> Base<'a> {
         }
     }
 
-    /// Whether the change deletes a resource that both revisions declare under `externals`. Such an
-    /// entry is meant for another cluster.
+    /// Decides whether the change deletes the producer of a resource that only the record shows.
+    fn lookup_in_record(&self, resource: &ClusterResourceRef) -> InBase {
+        let base = self.linked;
+        match base.given.recorded.lookup(resource) {
+            InRecord::Derived(id, _) if self.deleted.contains(&id) => {
+                let doubt = self.doubts.get(&id).map(|doubt| eco_format!("{doubt}"));
+                InBase::Deleted(base.name(id.component().index()), doubt)
+            }
+            InRecord::Derived(..) => InBase::Kept,
+            // Discovery does not show whether an unavailable chart has installed a CRD.
+            InRecord::Present(None) if !self.deleted.is_empty() => {
+                match base.unrendered_provider(Need::new(resource, &[])) {
+                    Some(at) if self.removes(at) => {
+                        let doubt = "it is not rendered, so it may not be the installer";
+                        InBase::Deleted(base.name(at), Some(doubt.into()))
+                    }
+                    _ => InBase::Absent,
+                }
+            }
+            _ => InBase::Absent,
+        }
+    }
+
+    /// Whether the change deletes a resource that the record lists, or that both revisions declare
+    /// under `externals`. A record shows the cluster before the change, and such a declaration is
+    /// meant for another cluster.
     pub(crate) fn belies(&self, resource: &ClusterResourceRef, head: &Linked<'_>) -> bool {
-        self.linked.given.has(resource)
+        if head.given.recorded.has(resource) && !head.given.has_without_record(resource) {
+            return matches!(self.lookup(resource, head), InBase::Deleted(..));
+        }
+
+        self.linked.given.has_without_record(resource)
             && !head.given.has_bootstrap(resource)
             && head.exports.producers(resource).is_empty()
             && matches!(self.lookup(resource, head), InBase::Deleted(_, None))
@@ -160,6 +191,7 @@ impl<'a> Base<'a> {
             .filter(|resource| {
                 base.exports.producers(resource).is_empty()
                     && !base.given.has(resource)
+                    && !base.given.recorded.has(resource)
                     && !base.assumed.contains_key(resource)
                     && !base.missing.contains_key(resource)
                     && !self.may_hide(resource, head)

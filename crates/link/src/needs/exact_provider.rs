@@ -29,6 +29,14 @@ impl<'a> Linked<'a> {
             .or_else(|| self.release_of_same_name(need))
     }
 
+    /// Looks for another root that may apply the resource to the same cluster.
+    pub(crate) fn sibling_root(&self, need: Need<'_>) -> Option<ProviderEvidence> {
+        let mut facts = self.definitions(need.item);
+        facts
+            .find(|fact| fact.origin == FactOrigin::SiblingRoot)
+            .map(from_fact)
+    }
+
     /// Looks for a suspended or failing component that has a manifest of the resource.
     fn unbuilt_definition(&self, need: Need<'_>) -> Option<ProviderEvidence> {
         let failed = need

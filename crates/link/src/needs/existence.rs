@@ -34,6 +34,7 @@ impl Linked<'_> {
     /// Whether a resource is declared, or something other than a rendered manifest provides it.
     pub(crate) fn is_preexisting(&self, resource: &ClusterResourceRef) -> bool {
         self.given.has(resource)
+            || self.given.recorded.has(resource)
             || (!self.config.strict && self.exact_provider(Need::new(resource, &[])).is_some())
     }
 

@@ -9,6 +9,7 @@ use ecow::EcoString;
 use model::ComponentId;
 use rustc_hash::FxHashMap;
 
+use crate::collect::recorded::InRecord;
 use crate::lookup::linked::Linked;
 use crate::needs::suspects::is_one_edit;
 use crate::types::{
@@ -169,7 +170,8 @@ impl Linked<'_> {
     fn is_undeclared_outside(&self, source: &ClusterResourceRef) -> bool {
         self.exports.producers(source).is_empty()
             && !source.item.is_undecided()
-            && !self.given.has(source)
+            && !self.given.has_without_record(source)
+            && !matches!(self.given.recorded.lookup(source), InRecord::Derived(..))
             && !self
                 .assumed
                 .get(source)

@@ -141,6 +141,28 @@ impl<'a> Linked<'a> {
 
     /// Returns a similar name among the resources of the same kind and namespace.
     pub fn near_match(&self, resource: &ClusterResourceRef) -> Option<&str> {
+        let name = resource.item.namespaced_name().1;
+        let in_git = self.near_match_in_git(resource);
+        match self.recorded_typo(resource) {
+            Some(recorded) if !in_git.is_some_and(|it| is_typo(name, it)) => Some(recorded),
+            _ => in_git,
+        }
+    }
+
+    /// Returns the name in the cluster's record that the name of a resource misspells.
+    pub(crate) fn recorded_typo(&self, resource: &ClusterResourceRef) -> Option<&'a str> {
+        if !self.given.recorded.lacks(resource) {
+            return None;
+        }
+
+        let name = resource.item.namespaced_name().1;
+        let known = self.given.recorded.names_beside(resource).into_iter();
+        known
+            .filter(|known| *known != name && is_typo(name, known))
+            .min_by_key(|known| !is_one_edit(name, known))
+    }
+
+    fn near_match_in_git(&self, resource: &ClusterResourceRef) -> Option<&str> {
         let (cluster, (_, name)) = (&resource.cluster, resource.item.namespaced_name());
         let names = match &resource.item {
             ResourceRef::Namespace(_) => {
@@ -187,6 +209,16 @@ impl<'a> Linked<'a> {
         let exists = known.iter().any(|(namespace, name)| {
             name == wanted && (namespaced_kind.is_none() || namespace == own_namespace)
         });
-        exists.then_some(other_kind)
+
+        let other = ResourceRef::Object {
+            group: item.object_group()?.into(),
+            kind: other_kind.clone(),
+            namespace: own_namespace.clone(),
+            name: wanted.into(),
+        };
+        let recorded = &self.given.recorded;
+        let is_recorded =
+            recorded.lacks(&import.place) && recorded.has(&ClusterResourceRef::new(cluster, other));
+        (exists || is_recorded).then_some(other_kind)
     }
 }

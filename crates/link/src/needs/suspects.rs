@@ -136,6 +136,7 @@ impl Linked<'_> {
             let mut known = defined
                 .map(EcoString::as_str)
                 .chain(self.given.names_beside(&resource.item))
+                .chain(self.recorded_typo(resource))
                 .chain(
                     self.exports
                         .catalog
@@ -175,7 +176,9 @@ impl Linked<'_> {
                 })
         };
 
-        if resource.item.is_undecided() || self.given.has(resource) {
+        let is_recorded =
+            self.given.recorded.has(resource) && !base.is_some_and(|it| it.belies(resource, self));
+        if resource.item.is_undecided() || self.given.has_without_record(resource) || is_recorded {
             return None;
         }
 

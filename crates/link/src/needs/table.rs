@@ -5,6 +5,9 @@
 //! 1. [`Linked::explain_absence`] finds evidence for a provider, or else the kind of [`Gap`].
 //! 2. [`Linked::reconsider_for_new_need`] drops evidence that is too weak for what a change adds.
 //! 3. [`Linked::assess`] decides whether a gap is an error.
+//!
+//! What the cluster's record lists is resolved before this table. For what it lacks,
+//! [`Linked::explain_recorded_absence`] replaces the first step.
 
 use std::collections::BTreeMap;
 
@@ -147,6 +150,9 @@ impl Linked<'_> {
                 .replacement(need, exact, doubt.is_some())
                 .ok_or_else(|| Gap::Removed(owner.clone(), doubt.clone()));
         }
+        if may_assume && self.is_absent_from_record(need, in_base) {
+            return self.explain_recorded_absence(need, in_base);
+        }
         if let Some(evidence) = exact {
             return Ok(evidence);
         }
@@ -167,6 +173,65 @@ impl Linked<'_> {
             Some(component) if may_assume => Err(Gap::Permitted(component)),
             _ => Err(Gap::Unexplained),
         }
+    }
+
+    /// Whether the record decides on a resource. It omits what Flux has applied from the base.
+    fn is_absent_from_record(&self, need: Need<'_>, in_base: &InBase) -> bool {
+        self.given.recorded.lacks(need.resource)
+            && !matches!(in_base, InBase::Deleted(..) | InBase::Kept)
+    }
+
+    /// Applies the rows for a resource that the record lacks. No script, platform or person has
+    /// created it, so only Git can provide it: a record never lists what Flux applies.
+    fn explain_recorded_absence(&self, need: Need<'_>, in_base: &InBase) -> Explanation {
+        // An operator's pattern of names also matches their typos.
+        let is_typo = self
+            .recorded_typo(need.resource)
+            .is_some_and(|it| is_one_edit(need.name, it));
+        let exact = self
+            .exact_provider_in_git(need)
+            .filter(|it| it.producer.is_some() || !is_typo);
+        if let Some(evidence) = exact.or_else(|| self.sibling_root(need)) {
+            return Ok(evidence);
+        }
+        if let InBase::Assumed(evidence) = in_base
+            && evidence.is_in_git()
+        {
+            return Ok(evidence.clone());
+        }
+
+        let certain = self
+            .likely_provider(need)
+            .filter(|it| it.is_in_git() && !it.is_guess);
+        let likely = certain.or_else(|| {
+            let unrendered = self.unrendered_provider(need)?;
+            Some(
+                self.evidence_of(unrendered, "is a likely provider")
+                    .guessed(),
+            )
+        });
+        match self.evident_slip(need, likely.as_ref()) {
+            Some(slip) => Err(Gap::Slip(slip)),
+            None => likely.ok_or(Gap::Unexplained),
+        }
+    }
+
+    /// Like [`Self::doubt`], for a resource that the record lacks.
+    fn doubt_despite_record(&self, need: Need<'_>) -> Option<Doubt> {
+        if self.config.strict {
+            return None;
+        }
+
+        // No refresh can show what an operator will create once a branch is merged.
+        let operator = || {
+            let likely = self.likely_provider(need)?;
+            (likely.basis == AssumptionBasis::Operator)
+                .then_some(Doubt::NewerThanRecord(likely.reason))
+        };
+        operator().or_else(|| {
+            self.doubt(need, false)
+                .filter(|it| *it != Doubt::OutsideOperator)
+        })
     }
 
     /// Looks for another provider of a resource that the change deletes.
@@ -258,6 +323,9 @@ impl Linked<'_> {
     }
 
     fn unmanaged_signs(&self, case: &Case<'_>) -> Option<Signs> {
+        if self.given.recorded.lacks(case.need.resource) {
+            return None;
+        }
         self.unmanaged(
             case.need,
             case.needed_from_outside,
@@ -354,6 +422,7 @@ impl Linked<'_> {
             is_assumed,
             is_existing: matches!(case.in_base, InBase::Missing(_)),
             is_live: matches!(case.in_base, InBase::Kept),
+            is_absent_from_record: self.is_absent_from_record(case.need, &case.in_base),
             doubt,
             gap,
         }
@@ -363,6 +432,14 @@ impl Linked<'_> {
     fn remaining_doubt(&self, case: &Case<'_>, gap: &Gap) -> Option<Doubt> {
         let need = case.need;
         let doubt = match gap {
+            Gap::Unexplained | Gap::Slip(Slip::Omitted(_) | Slip::Namespace(_))
+                if self.is_absent_from_record(need, &case.in_base) =>
+            {
+                self.doubt_despite_record(need).or_else(|| match gap {
+                    Gap::Slip(Slip::Omitted(file)) => self.unlisted_applier(need, file),
+                    _ => None,
+                })?
+            }
             Gap::Unexplained => self
                 .doubt(need, case.is_in_outside_namespace)
                 .or_else(|| self.may_be_hand_made(need).then_some(Doubt::HandMade))?,
@@ -383,6 +460,7 @@ impl Linked<'_> {
             Doubt::Unavailable(_) => Some(doubt),
             // The directories that the real root applies may provide a new need too.
             Doubt::GuessedRoot if *gap == Gap::Unexplained => Some(doubt),
+            Doubt::NewerThanRecord(_) => (*gap == Gap::Unexplained).then_some(doubt),
             _ if case.is_introduced() => None,
             _ => Some(doubt),
         }
@@ -422,6 +500,9 @@ impl Linked<'_> {
         if !self.is_known(&import.place.cluster) {
             return false;
         }
+        if self.given.recorded.lacks(&import.place) {
+            return true;
+        }
 
         if !self.config.strict {
             let item = &import.place.item;
@@ -454,6 +535,7 @@ impl Missing {
             is_assumed: false,
             is_existing: false,
             is_live: false,
+            is_absent_from_record: false,
         }
     }
 

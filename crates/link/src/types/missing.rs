@@ -66,6 +66,8 @@ pub enum Doubt {
     OutsideNamespace,
     /// Something outside Git installs its CRD.
     OutsideOperator,
+    /// The record lacks it, but may be older than an operator or its resource. Has the evidence for that provider.
+    NewerThanRecord(EcoString),
     /// It is a Secret or ConfigMap that only pods read.
     HandMade,
     /// This file has a Kustomization that would apply it, and that no build lists.
@@ -87,6 +89,8 @@ pub struct Missing {
     pub is_existing: bool,
     /// Whether the base revision leaves it in the running cluster.
     pub is_live: bool,
+    /// Whether the cluster's record shows that nothing outside Git provides it.
+    pub is_absent_from_record: bool,
 }
 
 /// A name that is probably wrong, although nothing proves that its object is missing.

@@ -8,6 +8,10 @@ use crate::finding::{Absence, OutsideResource};
 use crate::query::near_misses::unused_manifest;
 use crate::{FindingBuilder, Severity, Status};
 
+/// The note on a finding that rests on the cluster's record.
+const REFRESH_RECORD: &str = "the cluster's record in `.fluxlint/externals` shows that nothing \
+    outside Git provides it; if the record is out of date, run `fluxlint externals`";
+
 /// Something that must be true for a finding to hold.
 pub(crate) enum Premise {
     /// The root Kustomization applies the entrypoint as it is, and nothing else is in the cluster.
@@ -50,6 +54,7 @@ fn describe(doubt: &Doubt, linked: &Linked<'_>) -> EcoString {
         Doubt::AppliedByHand(file) => {
             eco_format!("the Kustomization in `{file}` creates it, if that was applied by hand")
         }
+        Doubt::NewerThanRecord(reason) => eco_format!("{reason}, and may be newer than the record"),
         Doubt::HandMade => "such objects are often created outside Git".into(),
     }
 }
@@ -74,6 +79,21 @@ impl FindingBuilder<'_, '_> {
     /// Records what is known about the resource that the finding misses.
     pub(crate) fn absence(mut self, absence: Option<Absence>) -> Self {
         self.diagnostic.absence = absence;
+        self
+    }
+
+    /// Says how to refresh the cluster's record, if that shows the keys of one of `sources`.
+    pub(crate) fn keys_of<'r>(
+        self,
+        sources: impl IntoIterator<Item = &'r link::ClusterResourceRef>,
+    ) -> Self {
+        let linked = self.linked();
+        if sources
+            .into_iter()
+            .any(|it| internal::rests_on_record(linked, it))
+        {
+            return self.absence(Some(Absence::Proven)).detail(REFRESH_RECORD);
+        }
         self
     }
 
@@ -215,6 +235,10 @@ impl FindingBuilder<'_, '_> {
             Gap::Guessed(guess) => self.guessed(guess),
         };
 
+        if worst.is_absent_from_record {
+            self = self.detail(REFRESH_RECORD);
+        }
+
         // An omitted manifest has a remedy of its own.
         let first = imports
             .first()
@@ -235,6 +259,7 @@ fn absence(
         Gap::Removed(..) | Gap::Slip(Slip::Typo(_) | Slip::Kind(_)) => Absence::Proven,
         // People create namespaces and Secrets by hand, but hardly ever Flux's own objects.
         _ if resource.item.is_flux() && missing.is_error => Absence::Proven,
+        _ if missing.is_absent_from_record && missing.doubt.is_none() => Absence::Proven,
         Gap::Slip(_) => Absence::Suspicious,
         _ if is_suspicious
             || resource.item.is_flux()

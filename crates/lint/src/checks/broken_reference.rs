@@ -223,7 +223,9 @@ fn report(
     if let Some(failure) = first.failure() {
         report = report.hindrance(failure);
     } else if let Some(key) = first.part {
-        report = report.withheld(internal::withheld_key(linked, target, &key.name).as_ref());
+        report = report
+            .withheld(internal::withheld_key(linked, target, &key.name).as_ref())
+            .keys_of([target]);
     }
 
     let is_read_once = |site: &Site<'_>| site.declared.is_some_and(|it| it.is_read_once);

@@ -135,6 +135,7 @@ fn report(
         let mut listed = of_platforms.iter().copied();
         nearest(kind, installed.iter().map(|kind| kind.as_str()))
             .or_else(|| listed.find(|own| !is_listed && is_slip(kind, own)))
+            .or_else(|| linked.near_match(&first.place))
     });
 
     let help = match near {

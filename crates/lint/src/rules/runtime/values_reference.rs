@@ -45,6 +45,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             )
         };
 
+        let resource = linked
+            .component(found.release)
+            .map(|release| link::ClusterResourceRef {
+                cluster: release.home.clone(),
+                item: source.clone(),
+            });
+
         let message = message!("{source} has no key `{key}`, but `{name}` reads values from it");
         sink.report([found.release], message)
             .key(name)
@@ -53,6 +60,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .at(found.span)
             .detail("a release without its values is never installed (\"key not found\")")
             .blocks([Event::Component(found.release, Phase::Start)])
+            .keys_of(&resource)
             .help(help)
             .correct(correction, [found.span])
             .done();

@@ -178,9 +178,11 @@ fn report(
         .correct(correction, spans)
         .external(external.flatten());
 
+    let imports = linked.imports_of(at).map(|(_, import)| import);
+    let sources = imports.filter(|import| import.cause == link::Cause::Substitute);
     match guess {
         Some(guess) => report.guessed(&guess).done(),
-        None => report.done(),
+        None => report.keys_of(sources.map(|it| &it.place)).done(),
     }
 }
 
