@@ -3,6 +3,7 @@
 mod doubt;
 mod forms;
 mod keys;
+mod recorded;
 
 use std::collections::BTreeSet;
 
