@@ -4,3 +4,4 @@ pub use crate::deploy::blocking::{choose_renderings, status};
 pub use crate::deploy::options::Selection;
 pub use crate::deploy::secrets::secret_matcher;
 pub use crate::deploy::status::{ClusterStatus, InstanceStatus, Manager};
+pub use crate::reader::{ListQuery, Reader};

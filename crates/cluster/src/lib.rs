@@ -11,6 +11,7 @@ pub mod internal;
 mod lease;
 pub mod operator;
 mod progress;
+mod reader;
 pub mod reconcile;
 mod request;
 mod retry;

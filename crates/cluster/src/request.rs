@@ -154,6 +154,21 @@ impl Collection {
         .await
     }
 
+    /// Visits whole objects or their metadata, with any selector and page size.
+    pub async fn list_with(
+        &self,
+        params: ListParams,
+        is_whole: bool,
+        visit: impl FnMut(&Value),
+    ) -> Result<(), ClusterError> {
+        if is_whole {
+            self.list_pages(params, |it| Verb::List(it), visit).await
+        } else {
+            self.list_pages(params, |it| Verb::ListMetadata(it), visit)
+                .await
+        }
+    }
+
     /// Returns the objects that match a field selector.
     pub async fn find(&self, fields: &str) -> Result<Vec<Value>, ClusterError> {
         let (params, mut found) = (ListParams::default().fields(fields), Vec::new());
@@ -177,11 +192,11 @@ impl Collection {
 
     async fn list_pages(
         &self,
-        params: ListParams,
+        mut params: ListParams,
         verb: fn(&ListParams) -> Verb<'_>,
         mut visit: impl FnMut(&Value),
     ) -> Result<(), ClusterError> {
-        let mut params = params.limit(PAGE_SIZE);
+        params.limit.get_or_insert(PAGE_SIZE);
         let mut relists = 0;
         loop {
             let page = match self.send(verb(&params)).await {
