@@ -1,4 +1,5 @@
-//! Parses arbitrary input as `.fluxlint.yaml`, as a contract and as an image reference.
+//! Parses arbitrary input as `.fluxlint.yaml`, a contract, an image reference, and a cluster's
+//! export and record.
 #![no_main]
 
 use config::internal::{Configuration, KnownRule};
@@ -7,6 +8,13 @@ use libfuzzer_sys::fuzz_target;
 fuzz_target!(|text: &str| {
     let _ = config::contract::Contract::parse("contract", text.as_bytes(), &yaml::SourceMap::new());
     let _ = model::ImageRef::parse(text);
+    let _ = externals::internal::Export::new(true).add("export", text.as_bytes());
+    if let Ok(record) = config::internal::Record::parse("record", text, &yaml::SourceMap::new()) {
+        let _ = record.to_string();
+        for crd in record.crds.values() {
+            let _ = crd.manifest();
+        }
+    }
     if let Err(error) = load(text) {
         let _ = error.to_string();
     }
