@@ -15,6 +15,7 @@ mod conventions;
 #[cfg(feature = "cluster")]
 mod deploy;
 mod diff;
+mod externals;
 mod file;
 mod graph;
 mod help;
@@ -41,6 +42,7 @@ pub use conventions::{definition, parse};
 #[cfg(feature = "cluster")]
 pub use deploy::{DeployArgs, DeployFormat};
 pub use diff::{DiffArgs, DiffFormat};
+pub use externals::ExternalsArgs;
 pub use graph::{GraphArgs, GraphFormat};
 pub use import::ImportArgs;
 pub use init::{InitArgs, Service};
@@ -123,6 +125,10 @@ pub enum Command {
     Template(Box<TemplateArgs>),
     /// Make `check` pass, and add fluxlint to CI and to Git hooks.
     Init(InitArgs),
+    /// Record what a cluster has outside Git, so that checks need not guess.
+    ///
+    /// It only reads from the cluster, and writes one file in .fluxlint/externals. Commit that file.
+    Externals(ExternalsArgs),
     /// Print the documentation of a rule, or list all rules.
     Explain(ExplainArgs),
     /// List all rules.

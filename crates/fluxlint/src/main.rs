@@ -102,6 +102,7 @@ fn run(cli: &Cli) -> Result<Outcome, Error> {
         Command::Kustomize(args) => commands::kustomize::run(args),
         Command::Template(args) => commands::template::run(args),
         Command::Init(args) => commands::init::run(args, quiet),
+        Command::Externals(args) => commands::externals::run(args, quiet),
         Command::Explain(args) => commands::rules::explain(args),
         Command::Rules(args) => commands::rules::list(args),
         Command::Version => commands::about::version(),

@@ -108,6 +108,7 @@ impl Command {
             Command::Review(args) => &mut args.entrypoints,
             Command::Diff(args) => &mut args.entrypoints,
             Command::Init(args) => &mut args.entrypoints,
+            Command::Externals(args) => &mut args.entrypoints,
             Command::Graph(args) => &mut args.entrypoints,
             Command::Timing(args) => &mut args.entrypoints,
             Command::Netpol(args) => &mut args.entrypoints,

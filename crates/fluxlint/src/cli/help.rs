@@ -12,7 +12,7 @@ const GROUPS: [(&str, &str); 4] = [
         "render why graph timing netpol validate",
     ),
     ("Automate", "comment merge verdict reconcile vendor"),
-    ("Set up", "lsp completions cache"),
+    ("Set up", "externals lsp completions cache"),
 ];
 
 /// The second part, as in the manual.

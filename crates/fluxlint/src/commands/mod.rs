@@ -11,6 +11,7 @@ pub mod contract;
 #[cfg(feature = "cluster")]
 pub mod deploy;
 pub mod diff;
+pub mod externals;
 mod fix;
 pub mod graph;
 pub mod import;
