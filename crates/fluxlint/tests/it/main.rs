@@ -35,6 +35,7 @@ mod docs;
 mod encodings;
 mod environments;
 mod examples;
+mod externals;
 mod failed_builds;
 mod fix;
 mod fix_limits;
