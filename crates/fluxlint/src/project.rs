@@ -1,5 +1,7 @@
 //! Opens and renders the project that the flags select.
 
+use std::sync::Arc;
+
 pub use engine::internal::git_paths;
 use engine::{
     Comparison, Compilation, ConfigSource, Error, NetworkOptions, OpenOptions, Project,
@@ -128,10 +130,15 @@ pub fn render_options(args: &NetworkArgs, entrypoints: &[String]) -> RenderOptio
     network.cache_dir = args.cache_dir.clone();
     network.no_private_network = args.no_private_network;
     interrupt::watch(network.cancellation.clone());
+
     let mut options = RenderOptions::default();
     options.entrypoints = entrypoints.to_vec();
     options.network = Some(network);
     options.cache = build_cache(args);
+    for clone in &args.clones {
+        options.mirrors.push(Arc::new(clone.clone()));
+    }
+
     options
 }
 

@@ -56,6 +56,7 @@ pub use timings::PhaseTimes;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::deferral::Deferral;
+    pub use crate::git::local::{LocalClone, Remote};
     pub use crate::git::partial::fetch_objects;
     pub use crate::http::link::next_page;
     pub use crate::oci_image_config::{Identity, image_description, image_digest};

@@ -6,6 +6,7 @@
 
 #![forbid(unsafe_code)]
 
+mod clones;
 mod compat;
 mod log;
 mod network;
@@ -18,3 +19,9 @@ pub use compat::{Book, Held, Noted, Replaced};
 pub use log::{Content, Entries, LookupLog, Recording};
 pub use network::Network;
 pub use rewrite::Rewriting;
+
+/// Items for fluxlint's own crates. They are not part of the public API.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::clones::CloneMirror;
+}

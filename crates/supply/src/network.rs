@@ -207,11 +207,14 @@ fn tree(
     reference: &str,
     checkout: Option<flux::Checkout>,
 ) -> Result<Tree, Error> {
-    let checkout = Checkout {
+    fetcher.git(url, reference, to_checkout(checkout), &flux::artifact_tag)
+}
+
+pub(crate) fn to_checkout(checkout: Option<flux::Checkout>) -> Checkout {
+    Checkout {
         submodules: checkout.is_some(),
         links: checkout == Some(flux::Checkout::Clone),
-    };
-    fetcher.git(url, reference, checkout, &flux::artifact_tag)
+    }
 }
 
 fn to_bucket(bucket: &BucketAddress) -> Bucket {

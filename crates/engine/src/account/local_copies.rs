@@ -118,7 +118,7 @@ impl<'a> LocalCopies<'a> {
             short_revision(&previous.reference),
             self.path(new)
         );
-        let help = "provide both revisions, with `fluxlint vendor` or by letting fluxlint fetch the source";
+        let help = "provide both revisions, with `--clone DIR` for Git, with `fluxlint vendor`, or by letting fluxlint fetch the source";
         Some(Gap::new(Weight::NotProven, name(new), reason).with_help(help))
     }
 

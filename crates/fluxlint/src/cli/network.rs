@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use supply::internal::CloneMirror;
 
 use super::RepoArgs;
 
@@ -20,6 +21,11 @@ pub struct NetworkArgs {
     /// downloaded again.
     #[arg(long, conflicts_with = "offline")]
     pub refresh: bool,
+
+    /// Read a Git repository from this clone, at the reference that each source or remote base
+    /// names. Repeatable. Default URL: those of the clone's remotes.
+    #[arg(long = "clone", value_name = "[URL=]DIR")]
+    pub clones: Vec<CloneMirror>,
 
     /// The cache directory. Default: `sources.cacheDir` in the configuration,
     /// FLUXLINT_CACHE_DIR, or `fluxlint` in the user's cache directory.

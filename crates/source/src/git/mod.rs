@@ -5,6 +5,7 @@
 //! stores only a commit's files, never a repository.
 
 mod failure;
+pub(crate) mod local;
 pub(crate) mod partial;
 mod program;
 pub(crate) mod refs;
@@ -16,7 +17,7 @@ mod tree;
 mod watch;
 
 use ecow::{EcoString, eco_format};
-use vfs::{Kind, Mapped, Tree, unpack_tar_gz, unpack_with_links};
+use vfs::{Kind, Mapped, Tree};
 
 use crate::cache::{Facts, Record, key};
 use crate::fetch::{Fetched, Fetcher, Lookup, Validity};
@@ -76,17 +77,11 @@ impl Fetcher {
         let files = key("git-files", &[&git.remote, commit]);
         let lookup = Lookup::new(files, what, Validity::Permanent);
         let (bytes, record) = self.content(&lookup, || self.fetch_tree(git, commit))?;
-        let unpack = || {
-            if checkout.links {
-                unpack_with_links(&bytes, tree::LIMITS)
-            } else {
-                unpack_tar_gz(&bytes, tree::LIMITS)
-            }
-        };
 
-        let files = self.phases.time(Phase::Unpack, unpack);
-        let files = files.map_err(|error| Error::answer(&git.redacted, error))?;
-        let parent_tree = Tree::new(files);
+        let files = self
+            .phases
+            .time(Phase::Unpack, || tree::unpack(&bytes, checkout));
+        let parent_tree = files.map_err(|error| Error::answer(&git.redacted, error))?;
         if !checkout.submodules {
             return Ok(parent_tree);
         }
@@ -173,8 +168,9 @@ impl Fetcher {
             |generation| self.refs(git, &names, generation),
             find,
         )?;
-        let (commit, equal) =
-            found.ok_or_else(|| self.not_listed(&names, no_reference(git, &refs, reference)))?;
+        let (commit, equal) = found.ok_or_else(|| {
+            self.not_listed(&names, no_reference(&git.redacted, &refs, reference))
+        })?;
         Ok(self.newest_commit(git, equal).unwrap_or(commit))
     }
 
@@ -254,12 +250,12 @@ fn copy_tree(tree: &Tree, prefix: &str, all: &mut Mapped) -> Result<(), vfs::Err
     Ok(())
 }
 
-fn no_reference(git: &Git<'_>, refs: &Refs, reference: &str) -> Error {
+fn no_reference(repository: &str, refs: &Refs, reference: &str) -> Error {
     if let Some(range) = reference.strip_prefix("semver:") {
         let tags = refs.short("refs/tags/");
         return Error::ReferenceMissing {
             what: eco_format!("tag that satisfies {range}"),
-            at: git.redacted.clone(),
+            at: repository.into(),
             nearest: nearest(tags.iter().map(EcoString::as_str), range),
         };
     }
@@ -283,7 +279,7 @@ fn no_reference(git: &Git<'_>, refs: &Refs, reference: &str) -> Error {
             "" => "default branch".into(),
             name => eco_format!("{kind} {name}"),
         },
-        at: git.redacted.clone(),
+        at: repository.into(),
         nearest: nearest(known.iter().map(EcoString::as_str), name),
     }
 }

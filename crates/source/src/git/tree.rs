@@ -9,6 +9,7 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use vfs::{ArchiveLimits, GitRepository, Kind, Tree};
 
+use super::Checkout;
 use crate::cache::Facts;
 
 /// The maximum file size in bytes. Larger files are unlikely to be manifests and are skipped.
@@ -22,7 +23,7 @@ const SUBMODULES: &str = "submodules";
 
 /// Limits for unpacking the output of [`pack`]. We create the archive, so it needs no limit on
 /// the compression ratio.
-pub(super) const LIMITS: ArchiveLimits = ArchiveLimits {
+const LIMITS: ArchiveLimits = ArchiveLimits {
     entries: 2 * MAX_FILES,
     file: MAX_FILE,
     total: 2 * MAX_TREE,
@@ -58,6 +59,16 @@ pub(super) fn pack(repository: &Path, commit: &str) -> Result<(Vec<u8>, Facts), 
     add_files(&mut archive, &tree, links.len())?;
     let packed = archive.into_inner().and_then(GzEncoder::finish);
     Ok((packed.map_err(|error| failed(&error))?, facts))
+}
+
+/// Returns the files in the output of [`pack`].
+pub(super) fn unpack(bytes: &[u8], checkout: Checkout) -> Result<Tree, EcoString> {
+    let files = if checkout.links {
+        vfs::unpack_with_links(bytes, LIMITS)
+    } else {
+        vfs::unpack_tar_gz(bytes, LIMITS)
+    };
+    files.map(Tree::new).map_err(|error| eco_format!("{error}"))
 }
 
 fn add_files(archive: &mut Builder, tree: &Tree, links: usize) -> Result<(), EcoString> {

@@ -22,7 +22,7 @@ const PUBLIC_PARAMETERS: [&str; 9] = [
 ///
 /// Lowercases the host and removes the scheme, user, default port, `.git` and trailing slashes.
 /// Accepts `git@host:path`. `oci://` is preserved to distinguish registries from Git servers.
-pub(crate) fn canonical_url(url: &str) -> EcoString {
+pub fn canonical_url(url: &str) -> EcoString {
     let url = url.trim();
     if let Some(rest) = url.strip_prefix("oci://") {
         return eco_format!("oci://{}", host_and_path(rest));
