@@ -14,6 +14,9 @@ inputs:
   repo:
     description: Directory of the repository to check.
     default: "."
+  fleet:
+    description: Directory of the repository that deploys this one. See docs/tenants.md.
+    default: ""
   fail-on:
     description: Lowest severity that fails the step (error or warning).
     default: error
@@ -135,6 +138,7 @@ runs:
         INPUT_COMMAND: ${{ inputs.command }}
         INPUT_ENTRYPOINTS: ${{ inputs.entrypoints }}
         INPUT_REPO: ${{ inputs.repo }}
+        INPUT_FLEET: ${{ inputs.fleet }}
         INPUT_FAIL_ON: ${{ inputs.fail-on }}
         INPUT_BASELINE: ${{ inputs.baseline }}
         INPUT_BASE: ${{ inputs.base }}

@@ -19,6 +19,9 @@ scratch="$(mktemp -d)"
 trap 'rm -rf "$scratch"' EXIT
 reports=("$scratch/report.md")
 args=(--fail-on "${INPUT_FAIL_ON:-error}" --report "markdown=$scratch/report.md")
+if [ -n "${INPUT_FLEET:-}" ]; then
+  args+=("--fleet=$INPUT_FLEET")
+fi
 if [ -n "${INPUT_BASELINE:-}" ]; then
   args+=(--baseline "$INPUT_BASELINE")
 fi
@@ -82,8 +85,8 @@ else
   if [ -n "${INPUT_SARIF:-}" ]; then
     echo "sarif=$INPUT_SARIF" >>"$GITHUB_OUTPUT"
   fi
-  # A review includes its diff.
-  if [[ $command == check && -n ${INPUT_BASE:-} ]]; then
+  # A review includes its diff, and `diff` reads no fleet.
+  if [[ $command == check && -n ${INPUT_BASE:-} && -z ${INPUT_FLEET:-} ]]; then
     reports+=("$scratch/diff.md")
     # shellcheck disable=SC2086
     fluxlint diff --format markdown --output "$scratch/diff.md" "${common[@]}" ${INPUT_DIFF_ARGS:-} ||

@@ -3,12 +3,14 @@
 //! The workflows are those of `docs/ci`, which `templates` links to so that they are packaged.
 
 mod address;
+mod fleet;
 mod github;
 mod gitlab;
 mod hooks;
 
 pub use address::Address;
 use engine::Snapshot;
+pub use fleet::Fleet;
 use yaml::Node;
 
 /// A program that runs fluxlint.
@@ -35,6 +37,8 @@ pub struct Setting {
     pub bot: Option<BotBranches>,
     /// Whether the job needs the `kyverno` program.
     pub needs_kyverno: bool,
+    /// The repository that deploys this one, if it has no cluster itself.
+    pub fleet: Option<Fleet>,
 }
 
 /// The branches that get `review --automerge`.
@@ -58,6 +62,9 @@ impl Setting {
     /// Describes what a new job does besides reviewing and checking.
     fn extras(&self) -> String {
         let mut text = String::new();
+        if let Some(fleet) = &self.fleet {
+            text += &format!("; checks out the fleet {}", fleet.repository);
+        }
         if let Some(bot) = &self.bot {
             let pushes = if bot.reviews_pushes {
                 ", also on pushes"
@@ -130,6 +137,9 @@ impl Integration {
         let is_special = |c: char| c.is_control() || c == '$';
         if setting.directory.contains(is_special) || setting.branch.contains(is_special) {
             return Err("the directory or the default branch has a special character".into());
+        }
+        if setting.fleet.as_ref().is_some_and(|it| !it.is_plain()) {
+            return Err("the fleet's path or --fleet-source has a character other than letters, digits and `-_./:=`".into());
         }
 
         let mut addition = match self {

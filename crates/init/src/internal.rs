@@ -5,7 +5,9 @@ use engine::Analysis;
 use crate::document::Document;
 use crate::draft::Draft;
 pub use crate::exposure::{Exposure, SOURCE_IGNORE, exposure};
-pub use crate::integration::{Addition, Address, BotBranches, Integration, Setting, needs_kyverno};
+pub use crate::integration::{
+    Addition, Address, BotBranches, Fleet, Integration, Setting, needs_kyverno,
+};
 pub use crate::merge::{Merged, merge};
 pub use crate::propose::{Plan, plan};
 pub use crate::renovate::{Automerge, Bypass, Repository};

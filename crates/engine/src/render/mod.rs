@@ -395,5 +395,5 @@ impl Project {
 fn no_entrypoint(project: &Project) -> Error {
     Error::new(format!("no entrypoint found in {}", project.display_name()))
         .because("the repository has no gotk-sync.yaml, FluxInstance or root Kustomization")
-        .help("specify the directory that you passed to `flux bootstrap --path`, as in: fluxlint check DIR")
+        .help("specify the directory that you passed to `flux bootstrap --path`, as in `fluxlint check DIR`; if another repository deploys this one, pass its clone to `check`, `review` or `init --ci` with `--fleet DIR`")
 }

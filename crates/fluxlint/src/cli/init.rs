@@ -31,6 +31,15 @@ pub struct InitArgs {
     #[arg(long, value_enum, value_name = "SERVICE")]
     pub ci: Option<Service>,
 
+    /// A clone of the repository that deploys this one. The job of --ci then checks out both, and
+    /// no configuration is written.
+    #[arg(long, value_name = "DIR", requires = "ci", conflicts_with_all = ["entrypoints", "config", "hooks", "force"])]
+    pub fleet: Option<PathBuf>,
+
+    /// A source of the fleet that is this repository, which the job passes to `review` and `check`.
+    #[arg(long, value_name = "SOURCE[=SUBDIR]", requires = "fleet")]
+    pub fleet_source: Vec<String>,
+
     /// Also add hooks to .pre-commit-config.yaml, which check each commit and review each push.
     #[arg(long)]
     pub hooks: bool,

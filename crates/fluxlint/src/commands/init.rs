@@ -1,6 +1,7 @@
 //! `fluxlint init`: creates a configuration and a baseline with which `check` passes, and on request
 //! the files that run fluxlint in CI and as a hook.
 
+mod fleet;
 mod integrate;
 mod renovate;
 
@@ -50,6 +51,9 @@ fn set_up(
     let mut request = Request::of(args, &project, automerge)?;
 
     if let Some(request) = &mut request {
+        if let Some(directory) = &args.fleet {
+            return fleet::set_up(args, &project, directory, request, quiet);
+        }
         if args.stdout {
             return preview(args, &project, request, quiet);
         }

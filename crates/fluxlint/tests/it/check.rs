@@ -197,7 +197,7 @@ error: cannot read the configuration nowhere.yaml
     check(&empty, &[]).assert().code(2).stderr_eq(str![[r#"
 error: no entrypoint found in [..]
   cause: the repository has no gotk-sync.yaml, FluxInstance or root Kustomization
-  help: specify the directory that you passed to `flux bootstrap --path`, as in: fluxlint check DIR
+  help: specify the directory that you passed to `flux bootstrap --path`, as in `fluxlint check DIR`; if another repository deploys this one, pass its clone to `check`, `review` or `init --ci` with `--fleet DIR`
 
 "#]]);
 }

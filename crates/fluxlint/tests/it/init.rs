@@ -95,7 +95,7 @@ fn nothing_is_written_without_an_entrypoint() {
     run(&dir, &["init"]).code(2).stderr_eq(str![[r#"
 error: no entrypoint found in [..]
   cause: the repository has no gotk-sync.yaml, FluxInstance or root Kustomization
-  help: specify the directory that you passed to `flux bootstrap --path`, as in: fluxlint check DIR
+  help: specify the directory that you passed to `flux bootstrap --path`, as in `fluxlint check DIR`; if another repository deploys this one, pass its clone to `check`, `review` or `init --ci` with `--fleet DIR`
 
 "#]]);
     assert!(!dir.path().join(".fluxlint.yaml").exists());

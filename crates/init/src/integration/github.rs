@@ -3,7 +3,8 @@
 use yaml::Node;
 
 use super::{
-    Addition, Address, Setting, find, is_enabled, mentions, parse, scalar, without_instructions,
+    Addition, Address, Fleet, Setting, find, is_enabled, mentions, parse, scalar,
+    without_instructions,
 };
 
 pub(super) const PATHS: [&str; 2] = [
@@ -13,6 +14,7 @@ pub(super) const PATHS: [&str; 2] = [
 
 const TEMPLATE: &str = include_str!("../../templates/github.yml");
 const PLACEHOLDER: &str = "OWNER/REPO@REF";
+const FLEET_KEY: &str = "FLEET_DEPLOY_KEY";
 const MEANING: &str = "the GitHub repository and the commit that you got fluxlint from";
 
 /// Creates the workflow. An existing one is never edited.
@@ -25,6 +27,9 @@ pub(super) fn add(old: &str, setting: &Setting) -> Addition {
             setting.branch,
             setting.extras()
         );
+        addition.steps.extend(setting.fleet.iter().map(|fleet| {
+            format!("unless {} is public, give it a read-only deploy key, and store the private key in this repository's secret {FLEET_KEY}", fleet.repository)
+        }));
     } else {
         let workflow = parse(old).unwrap_or_default().pop();
         addition.steps = missing_settings(&workflow.unwrap_or_else(Node::null), setting);
@@ -43,6 +48,11 @@ pub(super) fn add(old: &str, setting: &Setting) -> Addition {
 /// Returns the edits that an existing workflow needs.
 fn missing_settings(workflow: &Node, setting: &Setting) -> Vec<String> {
     let mut steps = Vec::new();
+
+    let has_fleet = find(workflow, "fleet").is_some() || mentions(workflow, "--fleet");
+    if setting.fleet.is_some() && !has_fleet {
+        steps.push("make the workflow check out the fleet, as --stdout shows".into());
+    }
 
     let listed = find(workflow, "automerge-branches").and_then(Node::as_str);
     if let Some(bot) = &setting.bot
@@ -78,6 +88,13 @@ fn inputs(setting: &Setting) -> Vec<String> {
     if !setting.directory.is_empty() {
         lines.push(format!("repo: {}", scalar(&setting.directory)));
     }
+    if let Some(fleet) = &setting.fleet {
+        let path = fleet.path_in("${{ runner.temp }}/fleet");
+        lines.push(format!("fleet: {path}"));
+        if !fleet.sources.is_empty() {
+            lines.push(format!("args:{}", fleet.flags()));
+        }
+    }
     if let Some(bot) = &setting.bot {
         lines.push("# Renovate's branches get `review --automerge`.".into());
         lines.push(format!(
@@ -89,6 +106,22 @@ fn inputs(setting: &Setting) -> Vec<String> {
         lines.push("kyverno: true".into());
     }
     lines
+}
+
+/// Returns the lines of the steps that check out the fleet.
+fn fleet_steps(fleet: &Fleet) -> Vec<String> {
+    let checkout = TEMPLATE.lines().find(|it| it.contains("actions/checkout@"));
+    vec![
+        "# Whoever can edit this workflow can read the whole fleet.".into(),
+        checkout.unwrap_or_default().trim_start().into(),
+        "  with:".into(),
+        format!("    repository: {}", scalar(&fleet.repository)),
+        format!("    ssh-key: ${{{{ secrets.{FLEET_KEY} }}}}"),
+        "    path: .fluxlint-fleet".into(),
+        "    persist-credentials: false".into(),
+        "# The fleet is not part of the change.".into(),
+        r#"- run: mv .fluxlint-fleet "$RUNNER_TEMP/fleet""#.into(),
+    ]
 }
 
 fn workflow(setting: &Setting) -> String {
@@ -107,6 +140,18 @@ fn workflow(setting: &Setting) -> String {
     for line in without_instructions(TEMPLATE).lines() {
         let content = line.trim_start();
         let indent = &line[..line.len() - content.len()];
+        if let Some(fleet) = &setting.fleet {
+            // Even the job of a fork can restore a cache, which would have the fleet's builds.
+            if content.contains("cache") {
+                continue;
+            }
+            if content.contains(PLACEHOLDER) {
+                for step in fleet_steps(fleet) {
+                    text += &format!("{indent}{step}\n");
+                }
+            }
+        }
+
         if content.starts_with("command:") {
             for input in inputs(setting) {
                 text += &format!("{indent}{input}\n");

@@ -3,7 +3,7 @@
 use yaml::Node;
 
 use super::{
-    Addition, Address, Setting, append, find, is_enabled, mentions, parse, scalar,
+    Addition, Address, Fleet, Setting, append, find, is_enabled, mentions, parse, scalar,
     without_instructions,
 };
 
@@ -65,6 +65,10 @@ pub(super) fn add(old: &str, setting: &Setting) -> Result<Addition, String> {
         steps.push("make sure that `workflow` allows pipelines for pushes to Renovate's branches");
     }
 
+    if setting.fleet.is_some() {
+        steps.push("add this project to the CI/CD job token allowlist of the fleet's project");
+    }
+
     Ok(Addition {
         text: Some(text),
         summary: format!(
@@ -78,6 +82,10 @@ pub(super) fn add(old: &str, setting: &Setting) -> Result<Addition, String> {
 /// Returns the edits that an existing job needs. An older script does not read the variables.
 fn missing_settings(pipeline: &Node, setting: &Setting) -> Vec<String> {
     let mut steps = Vec::new();
+
+    if setting.fleet.is_some() && !mentions(pipeline, "--fleet") {
+        steps.push("make the job clone the fleet, as --stdout shows".into());
+    }
 
     let listed = find(pipeline, BRANCHES).and_then(Node::as_str);
     if let Some(bot) = &setting.bot
@@ -150,12 +158,40 @@ fn job(pipeline: &Node, setting: &Setting, image: Option<&str>) -> String {
         );
     }
 
+    if let Some(fleet) = &setting.fleet {
+        job = with_fleet(&job, fleet);
+    }
+
     // The template's header names the variables that the job needs.
     let variables = TEMPLATE.lines().filter(|line| {
         line.starts_with("#   FLUXLINT_") && !(image.is_some() && line.contains("FLUXLINT_IMAGE"))
     });
     let variables = String::from_iter(variables.flat_map(|line| [line, "\n"]));
     format!("# Define in the project's CI/CD settings:\n{variables}{job}")
+}
+
+/// Makes a job clone the fleet, and pass it to fluxlint.
+fn with_fleet(job: &str, fleet: &Fleet) -> String {
+    const START: &str = "      set -- check\n";
+    const CACHE: &str =
+        "  cache:\n    key: fluxlint\n    paths: [.fluxlint-cache]\n    when: always\n";
+
+    // The job goes on without a clone, so that the comment does not keep an earlier answer.
+    let clone = format!(
+        r#"      # Whoever can edit this job can read the whole fleet.
+      login='!f() {{ echo username=gitlab-ci-token; echo "password=$CI_JOB_TOKEN"; }}; f'
+      git -c "credential.$CI_SERVER_URL.helper=$login" clone --quiet --depth=1 "$CI_SERVER_URL/{}.git" "$scratch/fleet" ||
+        echo "error: cannot clone the fleet; is this project in its job token allowlist?"
+{START}"#,
+        fleet.repository
+    );
+    let path = fleet.path_in("$scratch/fleet");
+    let flags = format!("--fleet=\"{path}\"{} $FLUXLINT_ARGS", fleet.flags());
+
+    // Any job of the project can restore a cache, which would have the fleet's builds.
+    job.replace(CACHE, "  cache: []\n")
+        .replace(START, &clone)
+        .replace("$FLUXLINT_ARGS", &flags)
 }
 
 /// Returns a stage that exists. A job in any other makes the whole pipeline invalid.

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use engine::{Error, Project, Snapshot};
-use init::internal::{Addition, Address, Automerge, Integration, Setting};
+use init::internal::{Addition, Address, Automerge, Fleet, Integration, Setting};
 use vfs::internal::{ReadOptions, WorkingCopy};
 use vfs::{Backend, Disk, GitRepository};
 
@@ -63,6 +63,7 @@ impl Request {
                 address: args.from.clone().or_else(own_release),
                 bot: automerge.map(|it| it.branches.clone()),
                 needs_kyverno: false,
+                fleet: None,
             },
             top: top.into(),
         }))
@@ -71,6 +72,11 @@ impl Request {
     /// Gives the job the programs that the rendered clusters need.
     pub fn provide_for(&mut self, snapshot: &Snapshot) {
         self.setting.needs_kyverno = init::internal::needs_kyverno(snapshot);
+    }
+
+    /// Makes the job check out the repository that deploys this one.
+    pub fn check_out(&mut self, fleet: Fleet) {
+        self.setting.fleet = Some(fleet);
     }
 
     /// Whether a bot merges updates.
