@@ -36,7 +36,7 @@ const HEADINGS: [(&str, &str); 6] = [
     ("Repository", "repo rev config allow-program entrypoint"),
     (
         "Network and cache",
-        "offline refresh cache-dir no-cache build-cache-size no-private-network",
+        "offline refresh clone cache-dir no-cache build-cache-size no-private-network",
     ),
 ];
 

@@ -172,7 +172,7 @@ fn a_heading_has_only_its_own_flags() {
     for command in ["check", "review", "timing", "validate", "graph"] {
         let help = printed(&[command, "-h"]);
         let (before, network) = help.split_once("Network and cache:\n").unwrap();
-        assert_eq!(network.lines().count(), 6, "{help}");
+        assert_eq!(network.lines().count(), 7, "{help}");
         assert!(
             before
                 .split_once("Output:\n")

@@ -20,6 +20,7 @@ mod chart_values;
 mod check;
 #[cfg(unix)]
 mod checkouts;
+mod clones;
 mod comment;
 mod comment_approvals;
 mod common;
@@ -88,6 +89,7 @@ mod source_failures;
 mod sources;
 mod switching;
 mod template;
+mod tenancy;
 mod timing;
 mod transitions;
 mod unchecked;

@@ -73,6 +73,7 @@ fn scripts_are_well_formed_and_executable() {
         "packaging/github/install.sh",
         "packaging/github/check.sh",
         "packaging/pre-commit.sh",
+        "examples/tenancy/setup.sh",
     ];
     lint("shellcheck", &scripts);
     #[cfg(unix)]
