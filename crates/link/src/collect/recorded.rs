@@ -111,6 +111,16 @@ impl<'a> Recorded<'a> {
         matches!(self.lookup(resource), InRecord::Absent)
     }
 
+    /// Whether the record has the schema of a CRD, as it does for one that Flux applies from a
+    /// component which is not rendered.
+    pub fn has_schema(&self, resource: &ClusterResourceRef) -> bool {
+        let ResourceRef::Crd { group, kind } = &resource.item else {
+            return false;
+        };
+        self.of_cluster(&resource.cluster)
+            .is_some_and(|record| record.crd(group, kind).is_some())
+    }
+
     /// Returns the names with the kind and namespace of a resource, or the kinds of a CRD's group.
     pub fn names_beside(&self, resource: &ClusterResourceRef) -> Vec<&'a str> {
         let Some(record) = self.of_cluster(&resource.cluster) else {

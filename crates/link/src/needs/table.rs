@@ -200,6 +200,15 @@ impl Linked<'_> {
             return Ok(evidence.clone());
         }
 
+        let has_unrendered = !self.component_index().incomplete(need.cluster).is_empty();
+        if has_unrendered && self.given.recorded.has_schema(need.resource) {
+            let reason = "the cluster has it from a component that is not rendered";
+            return Ok(match self.unrendered_provider(need) {
+                Some(at) => self.evidence_of(at, "is a likely provider"),
+                None => AssumptionBasis::Unrendered.because(reason, need.imports[0].span),
+            });
+        }
+
         let certain = self
             .likely_provider(need)
             .filter(|it| it.is_in_git() && !it.is_guess);
@@ -231,6 +240,26 @@ impl Linked<'_> {
         operator().or_else(|| {
             self.doubt(need, false)
                 .filter(|it| *it != Doubt::OutsideOperator)
+        })
+    }
+
+    /// Returns a release without rendered objects, if only the record makes the absence of a CRD,
+    /// class or role an error. Any chart may have applied those, whatever its name.
+    fn unread_chart(&self, case: &Case<'_>, gap: &Gap) -> Option<usize> {
+        let need = case.need;
+        let is_cluster_wide = need.namespace.is_empty() && need.item.kind() != "Namespace";
+        if self.config.strict
+            || !is_cluster_wide
+            || *gap != Gap::Unexplained
+            || !self.is_absent_from_record(need, &case.in_base)
+        {
+            return None;
+        }
+
+        let incomplete = self.component_index().incomplete(need.cluster).iter();
+        incomplete.copied().find(|at| {
+            let release = &self.world.components[*at];
+            release.key.kind.installs_chart() && release.objects().is_empty()
         })
     }
 
@@ -407,6 +436,7 @@ impl Linked<'_> {
 
         let doubt = if is_error_if_proven {
             self.remaining_doubt(case, &gap)
+                .or_else(|| self.unread_chart(case, &gap).map(Doubt::Unavailable))
         } else {
             None
         };

@@ -139,6 +139,33 @@ fn git_may_provide_what_the_record_lacks() {
 }
 
 #[test]
+fn any_unavailable_chart_may_have_applied_a_crd() {
+    let repo = cluster(&object("a.io/v1", "Widget", "default/a", ""));
+    repo.write("cluster/tools.yaml", release("default/tools"));
+    record(&repo, "allApis: true");
+    assert_finds(&repo, &[], &["warning FL-G005"]);
+
+    let crd = serde_json::json!({
+        "apiVersion": "apiextensions.k8s.io/v1",
+        "kind": "CustomResourceDefinition",
+        "metadata": {"name": "widgets.a.io"},
+        "spec": {
+            "group": "a.io",
+            "names": {"kind": "Widget", "plural": "widgets"},
+            "scope": "Namespaced",
+            "versions": [{"name": "v1", "served": true, "storage": true}],
+        },
+    });
+    let path = ".fluxlint/externals/cluster.lock";
+    let with_schema = format!("crds: 1\n--- # CRD of Widget.a.io\n{crd}");
+    repo.write(path, repo.read(path).replace("crds: 0", &with_schema));
+    assert_finds(&repo, &[], &[]);
+
+    repo.write("cluster/tools.yaml", "");
+    assert_finds(&repo, &[], &["error FL-G005"]);
+}
+
+#[test]
 fn derived_keys_hold_while_their_producer_is_unchanged() {
     let spec = "spec: {target: {name: site}, dataFrom: [{extract: {key: one}}]}";
     for (api, kind, fingerprint) in [
