@@ -60,6 +60,7 @@ pub(crate) const LAYER_WORDS: WordList = WordList {
         "repositories",
         "shared",
         "sources",
+        "sync",
     ],
     position: Position::Whole,
     ignores_case: false,

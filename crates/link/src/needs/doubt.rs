@@ -250,6 +250,16 @@ impl Linked<'_> {
         if need.item.is_flux() && !matches!(release.state, State::Opaque(_)) {
             return false;
         }
+
+        // Few charts contain Flux objects, so a shared namespace is not enough for those.
+        let is_layer = |name: &str| words(name).any(|word| LAYER_WORDS.matches(word));
+        if need.item.is_flux()
+            && !self.chart_suggests(at, need)
+            && !self.names(release).any(is_layer)
+        {
+            return false;
+        }
+
         if need.item.defined_group().is_some() {
             return self.is_related(release, need.item);
         }

@@ -40,7 +40,7 @@ impl Linked<'_> {
     }
 
     /// Whether the names or the values of a release suggest that its chart creates a resource.
-    fn chart_suggests(&self, at: usize, need: Need<'_>) -> bool {
+    pub(crate) fn chart_suggests(&self, at: usize, need: Need<'_>) -> bool {
         let release = &self.world.components[at];
         if need.item.defined_group().is_some() {
             return self.is_related(release, need.item);

@@ -71,6 +71,17 @@ fn an_unrelated_source_does_not_excuse_a_reference_between_flux_objects() {
 }
 
 #[test]
+fn an_unavailable_chart_needs_more_than_a_namespace_to_provide_a_flux_object() {
+    let cache = release("flux-system/cache");
+    assert_finds(&dangling(&cache), &[], &["error FL-G001"]);
+
+    let naming = cache.replace("chartRef:", "values: {apps: [ledger]}, chartRef:");
+    for related in [naming, release("flux-system/platform")] {
+        assert_finds(&dangling(&related), &[], &["warning FL-G001"]);
+    }
+}
+
+#[test]
 fn a_source_that_waits_for_the_consumer_provides_nothing() {
     let late = remote("platform").replace("prune: true", "prune: true, dependsOn: [{name: till}]");
     assert_finds(&dangling(&late), &[], &["error FL-G001"]);
