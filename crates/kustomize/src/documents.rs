@@ -28,6 +28,8 @@ pub struct Documents {
     sources: Arc<SourceMap>,
     /// The prefix of file names in the source map.
     pub(crate) prefix: EcoString,
+    /// Whether the prefix only identifies the repository, and file names omit it.
+    is_local: bool,
     files: [Shard<EcoString, File>; SHARDS],
     inline: [Shard<(Span, EcoString), Inline>; SHARDS],
     remotes: Shard<(EcoString, EcoString), RemoteTree>,
@@ -67,6 +69,7 @@ impl Documents {
             tree,
             sources,
             prefix: prefix.into(),
+            is_local: false,
             files: Default::default(),
             inline: Default::default(),
             remotes: Mutex::default(),
@@ -225,7 +228,8 @@ impl Documents {
             }
             let tree = remote.repository(url, reference)?;
             let prefix = ecow::eco_format!("{url}@{reference}/");
-            let documents = Documents::with_prefix(tree, self.sources.clone(), &prefix);
+            let mut documents = Documents::with_prefix(tree, self.sources.clone(), &prefix);
+            documents.is_local = remote.is_local(url);
             Some(Arc::new(documents))
         };
         entry.get_or_init(fetch).clone()
@@ -260,8 +264,12 @@ impl File {
             let bytes = self
                 .bytes(documents)
                 .map_err(|e| Error::new(e.to_string()))?;
-            let name =
-                ecow::eco_format!("{}{}", documents.prefix, documents.tree.origin(&self.path));
+            let prefix = if documents.is_local {
+                ""
+            } else {
+                &documents.prefix
+            };
+            let name = ecow::eco_format!("{prefix}{}", documents.tree.origin(&self.path));
             encoding::load(&bytes, name, &documents.sources)
         };
         self.text.get_or_init(load).clone()

@@ -62,6 +62,11 @@ pub trait Remote: Send + Sync {
     fn repository(&self, url: &str, reference: &str) -> Option<Tree>;
     /// Returns the contents of a file, or `None` if it is unavailable.
     fn file(&self, url: &str) -> Option<Arc<[u8]>>;
+    /// Whether the files of a repository are reported by their paths alone, without the URL.
+    #[doc(hidden)]
+    fn is_local(&self, _url: &str) -> bool {
+        false
+    }
 }
 
 /// A remote URL that a build referenced.

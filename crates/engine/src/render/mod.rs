@@ -178,6 +178,7 @@ impl Project {
             roots: &roots,
             head_settings: head_settings.as_ref(),
             records: Some(&records.for_render),
+            tenant: None,
         };
 
         let (mut repository, packages) = match &cluster_file {

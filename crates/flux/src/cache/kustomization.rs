@@ -247,6 +247,10 @@ struct RemoteRecorder {
 }
 
 impl Remote for RemoteRecorder {
+    fn is_local(&self, url: &str) -> bool {
+        self.remote.as_ref().is_some_and(|it| it.is_local(url))
+    }
+
     fn repository(&self, url: &str, reference: &str) -> Option<Tree> {
         self.is_incomplete.store(true, Ordering::Relaxed);
         self.remote.as_ref()?.repository(url, reference)

@@ -21,7 +21,7 @@ impl SourceTable<'_> {
             is_overridden,
             url: url.map(canonical_url).unwrap_or_default(),
             reference: definition.map(super::reference).unwrap_or_default(),
-            directory: is_repository.then(|| self.artifact_root(cluster, key, definition).into()),
+            directory: is_repository.then(|| self.artifact_root(cluster, key, definition)),
         })
     }
 

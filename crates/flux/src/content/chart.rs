@@ -62,6 +62,12 @@ impl SourceTable<'_> {
 
     /// Resolves a `chartRef`.
     fn resolve_chart_ref(&mut self, cluster: &EcoString, key: &SourceKey) -> ResolvedChart {
+        if let Some(path) = self.tenant_chart(cluster, key, "")
+            && let Some(location) = self.in_tenant(path)
+        {
+            return chart(location);
+        }
+
         if let Some(index) = self.workspace.override_index(key) {
             let entry = self.workspace.settings.overrides.get(index);
             let Some(entry) = entry else {
@@ -162,7 +168,7 @@ impl SourceTable<'_> {
             .filter_map(|file| text(Some(file)))
             .collect();
         // Listing only the default values file has no effect.
-        let values_files = match values_files.as_slice() {
+        let mut values_files = match values_files.as_slice() {
             [one] if vfs::normalize(one).is_ok_and(|one| one == "values.yaml") => Vec::new(),
             _ => values_files,
         };
@@ -171,7 +177,16 @@ impl SourceTable<'_> {
             Ok(location) => location,
             Err(resolved) => return resolved,
         };
-        let by_revision = spec.str_at(&["reconcileStrategy"]) == Some("Revision")
+
+        // In a packaged chart, values files are relative to the chart and not to its repository.
+        let is_packaged = key.kind == "HelmRepository";
+        if is_packaged && let ChartLocation::Files { path, .. } = &location {
+            for file in &mut values_files {
+                *file = vfs::join(path, file).unwrap_or_else(|_| file.clone());
+            }
+        }
+        let by_revision = !is_packaged
+            && spec.str_at(&["reconcileStrategy"]) == Some("Revision")
             && matches!(location, ChartLocation::Files { .. });
 
         let mut metadata = Vec::new();
@@ -214,6 +229,12 @@ impl SourceTable<'_> {
                 }
                 Content::Missing => Err(missing(key)),
             };
+        }
+
+        if let Some(path) = self.tenant_chart(cluster, key, &chart)
+            && let Some(location) = self.in_tenant(path)
+        {
+            return Ok(location);
         }
 
         if let Some(index) = self.workspace.override_index(key)

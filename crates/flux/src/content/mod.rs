@@ -3,6 +3,7 @@
 mod address;
 mod chart;
 mod composite;
+mod tenant;
 
 use std::sync::Arc;
 
@@ -202,7 +203,7 @@ impl<'a> SourceTable<'a> {
         let content = self.content(cluster, key);
         let definition = self.definition(&InCluster::new(cluster.clone(), key.clone()))?;
         let directory = self.artifact_root(cluster, key, Some(&definition));
-        let path = vfs::join(directory, path).ok()?;
+        let path = vfs::join(&directory, path).ok()?;
         if content.artifact() != Artifact::Repository || !self.workspace.has_directory(&path) {
             return None;
         }
@@ -245,7 +246,7 @@ impl<'a> SourceTable<'a> {
             _ if self.is_repository(cluster, key, definition.as_ref()) => {
                 let directory = self.artifact_root(cluster, key, definition.as_ref());
                 self.tree(
-                    self.repository_origin(directory, definition.as_ref()),
+                    self.repository_origin(&directory, definition.as_ref()),
                     &filter,
                 )
             }
@@ -302,7 +303,9 @@ impl<'a> SourceTable<'a> {
             return true;
         }
         let url = definition.and_then(|d| d.url.as_deref());
-        if self.settings.is_repo_source(key, url) {
+        if self.settings.is_repo_source(key, url)
+            || self.tenant_directory(key, definition).is_some()
+        {
             return true;
         }
         let (Some(definition), Some(url)) = (definition, url) else {
@@ -329,13 +332,17 @@ impl<'a> SourceTable<'a> {
     }
 
     /// Returns the repository directory at the root of a source's artifact. It is empty unless
-    /// the source has the same artifact as the root source.
+    /// the source is the tenant, or has the same artifact as the root source.
     fn artifact_root(
         &self,
         cluster: &str,
         key: &SourceKey,
         definition: Option<&SourceDefinition>,
-    ) -> &str {
+    ) -> EcoString {
+        if let Some(directory) = self.tenant_directory(key, definition) {
+            return directory;
+        }
+
         let is_root = cluster.is_empty() && *key == self.root.key;
         let same = || {
             let definition = definition?;
@@ -343,9 +350,9 @@ impl<'a> SourceTable<'a> {
             Some(self.same_as_root(definition, url))
         };
         if is_root || same() == Some(true) {
-            &self.root.directory
+            self.root.directory.clone()
         } else {
-            ""
+            EcoString::new()
         }
     }
 

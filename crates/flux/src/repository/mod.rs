@@ -5,5 +5,7 @@ pub(crate) mod build_inputs;
 pub(crate) mod evidence;
 pub(crate) mod files;
 pub(crate) mod helmfile;
+pub(crate) mod mount;
 pub(crate) mod provisioning;
+pub(crate) mod tenant;
 pub(crate) mod unreached;

@@ -29,6 +29,7 @@ pub(crate) fn record(
     let reached: FxHashSet<EcoString> =
         build_inputs.iter().flat_map(BuildInputs::origins).collect();
     let visible = |path: &EcoString| {
+        let path = super::tenant::tenant_path(path).unwrap_or(path);
         build_inputs
             .iter()
             .any(|build_inputs| build_inputs.artifact_contains(path))

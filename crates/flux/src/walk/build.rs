@@ -7,7 +7,7 @@ use ecow::{EcoString, eco_format};
 use kustomize::git_url::GitUrl;
 use kustomize::{Documents, Remote};
 use model::{ComponentKey, KustomizationSpec, Object, Problem, Reference, Rendered, Spec, State};
-use vfs::{Kind, Recorder, Tree};
+use vfs::{Kind, Recorder, Subtree, Tree};
 use yaml::{Node, SourceMap};
 
 use crate::build::{self, Env, Outcome, Request};
@@ -18,6 +18,7 @@ use crate::inputs::mirror::{
 use crate::objects::apis;
 use crate::objects::values::ValuesSource;
 use crate::repository::files::Reads;
+use crate::repository::tenant::{TENANT_DIRECTORY, Tenant};
 use crate::support::usage::Usage;
 use crate::walk::helm_release::{self, ReleaseState};
 use crate::walk::plan::{ComponentInputs, KustomizationInputs};
@@ -130,7 +131,7 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         spec: job.spec,
         strict: job.inputs.strict,
         no_remote_bases: settings.no_remote_bases,
-        remote: remote(settings),
+        remote: remote(workspace),
         engine: settings.engine.as_deref(),
     };
 
@@ -367,11 +368,45 @@ pub(super) fn failed_remote(settings: &Settings, address: &str) -> FailedRequest
 }
 
 /// Adapts the mirrors to kustomize's interface for remote bases.
-fn remote(settings: &Settings) -> Option<Arc<dyn Remote>> {
+fn remote(workspace: &Workspace<'_>) -> Option<Arc<dyn Remote>> {
+    let settings = workspace.settings;
+    if let Some(tenant) = workspace.tenant {
+        return Some(Arc::new(WithTenant {
+            tenant: tenant.clone(),
+            checkout: workspace.checkout().clone(),
+            others: Mirrors(settings.mirrors.clone()),
+        }));
+    }
+
     if settings.mirrors.is_empty() {
         return None;
     }
     Some(Arc::new(Mirrors(settings.mirrors.clone())))
+}
+
+/// Reads the remote bases in the tenant's repository from its files, whatever their reference.
+struct WithTenant {
+    tenant: Tenant,
+    checkout: Tree,
+    others: Mirrors,
+}
+
+impl Remote for WithTenant {
+    fn repository(&self, url: &str, reference: &str) -> Option<Tree> {
+        if !self.is_local(url) {
+            return self.others.repository(url, reference);
+        }
+        let own = Subtree::new(self.checkout.clone(), TENANT_DIRECTORY).ok()?;
+        Some(vfs::internal::with_submodules(&Tree::new(own)))
+    }
+
+    fn file(&self, url: &str) -> Option<Arc<[u8]>> {
+        self.others.file(url)
+    }
+
+    fn is_local(&self, url: &str) -> bool {
+        self.tenant.has_url(url)
+    }
 }
 
 struct Mirrors(Vec<Arc<dyn Mirror>>);

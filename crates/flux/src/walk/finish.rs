@@ -18,7 +18,7 @@ use crate::repository::files::ComponentFiles;
 use crate::support::in_cluster::InCluster;
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::{ROOT, Walk, reachable, sources};
-use crate::walk::{local_copies, scope, source_facts, unfetched};
+use crate::walk::{local_copies, scope, source_facts, tenant, unfetched};
 
 impl Walk<'_> {
     /// Returns the rendered entrypoint. The root component is first, and the others are sorted
@@ -105,6 +105,8 @@ impl Walk<'_> {
             ComponentFiles {
                 remotes: unfetched::remotes(slot, &ingredients.sources, &sources),
                 copies: local_copies::of(slot, &ingredients.sources, &sources),
+                tenant: tenant::uses(slot, &ingredients, &sources),
+                base_files: tenant::base_files(slot, self.workspace),
                 ingredients,
                 source: key.and_then(|key| sources.address(&slot.flux_cluster, &key)),
                 node: slot.node.clone(),

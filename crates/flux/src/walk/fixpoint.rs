@@ -291,7 +291,11 @@ impl<'a> Walk<'a> {
                         .and_then(Provider::of),
                     _ => None,
                 };
-                values.add(&slot.target_cluster, earlier.as_ref().unwrap_or(provider));
+                let provider = earlier.as_ref().unwrap_or(provider);
+                values.add(
+                    &slot.target_cluster,
+                    &super::tenant::readable(self.workspace, provider),
+                );
             }
         }
 

@@ -27,6 +27,7 @@ mod scope;
 mod secret_values;
 mod source_facts;
 mod stand_ins;
+mod tenant;
 mod unbuilt;
 mod undefined_source;
 mod unfetched;
@@ -52,6 +53,7 @@ use crate::inputs::records::Records;
 use crate::release::compose::effects::{Charts, LiveReleases};
 use crate::repository::build_inputs::BuildInputs;
 use crate::repository::files::FileLog;
+use crate::repository::tenant::Tenant;
 use crate::repository::{evidence, helmfile, unreached};
 use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
@@ -148,6 +150,8 @@ pub struct WalkOptions<'a> {
     pub head_settings: Option<&'a Settings>,
     /// What each cluster has outside Git. They must have been created for `cache`.
     pub records: Option<&'a Records>,
+    /// The other repository whose files the tree has, if any.
+    pub tenant: Option<&'a Tenant>,
 }
 
 impl<'a> WalkOptions<'a> {
@@ -170,6 +174,7 @@ impl<'a> WalkOptions<'a> {
             roots: &[],
             head_settings: None,
             records: None,
+            tenant: None,
         }
     }
 }
@@ -211,6 +216,7 @@ pub fn render_with(
         );
     }
 
+    workspace.tenant = options.tenant;
     workspace.records = options.records;
     if let Some(records) = options.records {
         workspace.source_map.include(&records.source_map);
@@ -308,6 +314,7 @@ fn render_workspace(
             root_files.iter().for_each(|file| inputs.add_path(file));
         }
         unreached::record(&documents, &build_inputs, &mut worlds);
+        tenant::record_unreached(&workspace, &tree, &build_inputs, &mut worlds);
     }
 
     if let Ok(documents) = workspace.repository() {

@@ -42,7 +42,10 @@ impl Walk<'_> {
             let mut woken = Vec::new();
             for slot in built.iter().map(|index| &self.slots[*index]) {
                 for provider in &slot.definitions.values {
-                    values.add(&slot.target_cluster, provider);
+                    values.add(
+                        &slot.target_cluster,
+                        &super::tenant::readable(self.workspace, provider),
+                    );
                     woken.extend(readers.remove(&provider.target.name).unwrap_or_default());
                 }
             }

@@ -27,6 +27,8 @@ use crate::objects::source::definition::{FileFilter, IgnoreRules};
 use crate::release::chart::{self, ChartCache, ChartRequest, LazyChart, LoadError};
 use crate::release::compose::effects::{LiveReleases, ReleaseLog};
 use crate::repository::files::{FileLog, Reads};
+use crate::repository::mount;
+use crate::repository::tenant::Tenant;
 use crate::support::memo::lock;
 use crate::support::usage::UsageLog;
 use crate::workspace::submodules::Incomplete;
@@ -111,6 +113,8 @@ pub(crate) struct Workspace<'a> {
     /// The settings of the head, if this is the base of a comparison.
     pub head_settings: Option<&'a Settings>,
     pub records: Option<&'a Records>,
+    /// The other repository whose files the tree has, if any.
+    pub tenant: Option<&'a Tenant>,
     pub source_map: Arc<SourceMap>,
     pub controller_args: config::ControllerArgs,
     /// Whether components are built even if they are suspended or not applied.
@@ -148,6 +152,7 @@ impl<'a> Workspace<'a> {
             entrypoint_settings: &[],
             head_settings: None,
             records: None,
+            tenant: None,
             source_map,
             controller_args: config::ControllerArgs::default(),
             builds_inactive: false,
@@ -158,7 +163,7 @@ impl<'a> Workspace<'a> {
             summaries: Arc::default(),
             cached: None,
             chart_cache: Arc::default(),
-            repository,
+            repository: mount::unlisted(repository),
             artifacts: Mutex::default(),
             checkouts: Mutex::default(),
             incomplete: Mutex::default(),

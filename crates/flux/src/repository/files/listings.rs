@@ -72,8 +72,16 @@ impl Listings {
 
     /// Returns the name of the chart that contains a file.
     pub fn chart_of(&self, path: &str) -> Option<EcoString> {
-        let mut files = ancestors(path).flat_map(|it| vfs::join(it, "Chart.yaml"));
-        let file = files.find(|file| self.documents.probe(file) == Some(Kind::File))?;
+        ancestors(path).find_map(|directory| self.chart_in(directory))
+    }
+
+    /// Returns the name of the chart whose `Chart.yaml` is in a directory.
+    pub(crate) fn chart_in(&self, directory: &str) -> Option<EcoString> {
+        let file = vfs::join(directory, "Chart.yaml").ok()?;
+        if self.documents.probe(&file) != Some(Kind::File) {
+            return None;
+        }
+
         let (id, text) = self.documents.text(&file).ok()?;
         let documents = yaml::parse(&text, id, &yaml::Limits::MANIFEST).unwrap_or_default();
         let name = documents.first().and_then(|it| it.str_at(&["name"]));
@@ -101,6 +109,18 @@ impl Listings {
             return !path.ends_with(".md");
         }
 
+        self.is_build_input(path)
+    }
+
+    /// Like [`Listings::is_deployable`], in any directory. A pipeline can publish each of them.
+    pub fn may_be_published(&self, path: &str) -> bool {
+        if self.documents.probe(path) != Some(Kind::File) || path.ends_with(".md") {
+            return false;
+        }
+        self.chart_of(path).is_some() || self.is_build_input(path)
+    }
+
+    fn is_build_input(&self, path: &str) -> bool {
         let mut inputs = crate::support::memo::lock(&self.followed);
         for directory in ancestors(path).chain([""]) {
             let mut names = FILE_NAMES.iter().flat_map(|it| vfs::join(directory, it));

@@ -18,6 +18,7 @@ pub use listings::Listings;
 pub use published::{Publication, publications};
 
 use crate::inputs::mirror::CopyOrigin;
+use crate::repository::tenant::TenantUse;
 use crate::support::usage::UsageLog;
 
 /// The accesses of one build to the artifact of its source.
@@ -81,6 +82,10 @@ pub struct ComponentFiles {
     pub remotes: Vec<EcoString>,
     /// The directories that it reads in place of remote content.
     pub copies: Vec<LocalCopy>,
+    /// The ways in which it reads the tenant of the fleet.
+    pub tenant: Vec<TenantUse>,
+    /// The files of the tenant that it includes as remote bases.
+    pub(crate) base_files: Vec<EcoString>,
     /// Whether digests replace the values of its Secrets.
     pub has_digests: bool,
     /// The effective Flux object.
@@ -96,10 +101,11 @@ impl ComponentFiles {
 
     /// Returns the files that the build read, by their original paths.
     pub fn read(&self) -> impl Iterator<Item = EcoString> {
-        self.reads.iter().flat_map(|reads| {
+        let own = self.reads.iter().flat_map(|reads| {
             let paths = reads.accesses.read.iter();
             paths.map(|path| reads.artifact.origin(path))
-        })
+        });
+        own.chain(self.base_files.iter().cloned())
     }
 
     /// Returns the paths that the build looked for without reading them. It may read them once

@@ -1,0 +1,79 @@
+//! Resolves the sources and charts that are the tenant's repository.
+
+use ecow::EcoString;
+use model::SourceKey;
+
+use super::{Content, SourceTable, reference};
+use crate::objects::source::definition::{FileFilter, IgnoreRules, SourceDefinition};
+use crate::release::chart::{ChartLocation, SharedTree};
+use crate::repository::mount::mounted;
+use crate::repository::tenant::TENANT_DIRECTORY;
+use crate::support::in_cluster::InCluster;
+
+impl SourceTable<'_> {
+    /// Returns the directory at the root of a source's artifact, if that is in the tenant.
+    pub(super) fn tenant_directory(
+        &self,
+        key: &SourceKey,
+        definition: Option<&SourceDefinition>,
+    ) -> Option<EcoString> {
+        let tenant = self.workspace.tenant?;
+        if *key == self.root.key || matches!(key.kind.as_str(), "HelmRepository" | "HelmChart") {
+            return None;
+        }
+
+        let url = definition.and_then(|it| it.url.as_deref());
+        if let Some(directory) = tenant.named(key, url) {
+            return Some(mounted(directory));
+        }
+
+        let (definition, url) = definition.zip(url)?;
+        if self.same_as_root(definition, url) || self.settings.is_repo_source(key, Some(url)) {
+            return None;
+        }
+        if key.kind != "GitRepository" {
+            return tenant.published(&key.kind, url).map(|it| mounted(&it));
+        }
+
+        // A tenant can be one branch of the fleet's own repository.
+        let is_shared = self.workspace.is_repo_url(url) || self.is_other_revision(definition, url);
+        let is_own_branch = !is_shared || tenant.is_target(&reference(definition));
+        (tenant.has_url(url) && is_own_branch).then(|| TENANT_DIRECTORY.into())
+    }
+
+    /// Returns the path in the tenant of the chart that a registry provides. An OCIRepository has
+    /// only one chart, and ignores `name`.
+    pub fn tenant_chart(
+        &self,
+        cluster: &EcoString,
+        key: &SourceKey,
+        name: &str,
+    ) -> Option<EcoString> {
+        let tenant = self.workspace.tenant?;
+        let url = self
+            .definition(&InCluster::new(cluster.clone(), key.clone()))?
+            .url?;
+        let name = match key.kind.as_str() {
+            "HelmRepository" => name,
+            "OCIRepository" => url.trim_end_matches('/'),
+            _ => return None,
+        };
+        tenant.chart(key, Some(&url), name.rsplit('/').next()?)
+    }
+
+    /// Locates a chart among all files of the tenant, where its local dependencies are too.
+    pub(super) fn in_tenant(&self, path: EcoString) -> Option<ChartLocation> {
+        // `helm package` does not read `.sourceignore`.
+        let filter = FileFilter {
+            rules: IgnoreRules::None,
+            ..FileFilter::default()
+        };
+        let origin = self.repository_origin(TENANT_DIRECTORY, None);
+        let Content::Tree(documents, _) = self.tree(origin, &filter) else {
+            return None;
+        };
+
+        let files = SharedTree(documents);
+        Some(ChartLocation::Files { files, path })
+    }
+}

@@ -1,0 +1,129 @@
+//! What components read of the tenant's repository, and what the tenant may read of the fleet.
+
+use std::borrow::Cow;
+
+use ecow::EcoString;
+use kustomize::git_url::GitUrl;
+use model::{Problem, RenderedEntrypoint};
+use vfs::{Filtered, Tree};
+
+use crate::content::SourceTable;
+use crate::objects::values::{Provider, ValuesSource};
+use crate::repository::build_inputs::BuildInputs;
+use crate::repository::files::{Ingredients, Listings};
+use crate::repository::tenant::{TENANT_DIRECTORY, TenantUse, tenant_path};
+use crate::repository::unreached;
+use crate::walk::component::Slot;
+use crate::workspace::Workspace;
+
+/// Returns the sources and remote bases of a component that are the tenant.
+pub(super) fn uses(slot: &Slot, behind: &Ingredients, sources: &SourceTable<'_>) -> Vec<TenantUse> {
+    let Some(tenant) = sources.workspace.tenant else {
+        return Vec::new();
+    };
+    let chart = slot
+        .node
+        .path(&["spec", "chart", "spec"])
+        .or(behind.chart.as_ref());
+    let field = |name: &str| chart.and_then(|it| it.str_at(&[name])).unwrap_or_default();
+
+    let mut uses = Vec::new();
+    for key in &behind.sources {
+        let Some(address) = sources.address(&slot.flux_cluster, key) else {
+            continue;
+        };
+        let is_chart = slot.key.kind.installs_chart()
+            && sources
+                .tenant_chart(&slot.flux_cluster, key, field("chart"))
+                .is_some();
+        if !is_chart && address.directory.as_deref().and_then(tenant_path).is_none() {
+            continue;
+        }
+
+        uses.push(TenantUse {
+            source: Some(key.clone()),
+            follows_target: key.kind == "GitRepository" && tenant.is_target(&address.reference),
+            reference: match key.kind.as_str() {
+                "HelmRepository" => field("version").into(),
+                _ => address.reference,
+            },
+        });
+    }
+
+    uses.extend(remote_bases(slot, sources.workspace).map(|base| TenantUse {
+        source: None,
+        follows_target: base.reference.is_empty() || tenant.is_target(&base.reference),
+        reference: base.reference,
+    }));
+    uses
+}
+
+/// Returns the tenant's files that a component includes as remote bases. A build records only what
+/// it reads of its own artifact.
+pub(super) fn base_files(slot: &Slot, workspace: &Workspace<'_>) -> Vec<EcoString> {
+    let directories: Vec<EcoString> = remote_bases(slot, workspace)
+        .filter_map(|base| vfs::join(TENANT_DIRECTORY, &base.path).ok())
+        .collect();
+    if directories.is_empty() {
+        return Vec::new();
+    }
+    Vec::from_iter(Listings::new(workspace.checkout()).of_entries(&directories))
+}
+
+/// Records the manifests of the tenant that no build reads. No artifact of the fleet has them.
+pub(super) fn record_unreached(
+    workspace: &Workspace<'_>,
+    tree: &Tree,
+    inputs: &[BuildInputs],
+    entrypoints: &mut [RenderedEntrypoint],
+) {
+    if workspace.tenant.is_some()
+        && let Ok(own) = Filtered::new(tree.clone(), |path, _| tenant_path(path).is_some())
+    {
+        unreached::record(&workspace.open(Tree::new(own)), inputs, entrypoints);
+    }
+}
+
+/// Returns what builds may know of a ConfigMap or Secret.
+///
+/// Beside a tenant, the values of the fleet's Secrets are unknown, as if they were encrypted.
+/// Redaction would not recognise what `${X:0:1}` or a template makes of them.
+pub(super) fn readable<'p>(workspace: &Workspace<'_>, provider: &'p Provider) -> Cow<'p, Provider> {
+    if workspace.tenant.is_none() || provider.target.kind != "Secret" {
+        return Cow::Borrowed(provider);
+    }
+    let Some(object) = provider
+        .content
+        .object()
+        .filter(|it| it.copied_from().is_none())
+    else {
+        return Cow::Borrowed(provider);
+    };
+
+    // A patch of the fleet can put a value into a Secret of the tenant.
+    let fields = ["data", "stringData"].map(|field| object.node.get(field));
+    let entries = Vec::from_iter(fields.iter().flatten().flat_map(|it| it.entries()));
+    let is_own = entries.iter().all(|entry| {
+        let location = workspace.source_map.location(entry.value.span);
+        location.is_some_and(|at| tenant_path(&at.file).is_some())
+    });
+    if is_own {
+        return Cow::Borrowed(provider);
+    }
+
+    let keys = entries.iter().map(|it| it.key.text().cloned()).collect();
+    Cow::Owned(Provider {
+        target: provider.target.clone(),
+        content: ValuesSource::Runtime(object.clone(), keys),
+    })
+}
+
+fn remote_bases(slot: &Slot, workspace: &Workspace<'_>) -> impl Iterator<Item = GitUrl> {
+    slot.problems.iter().filter_map(move |problem| {
+        let tenant = workspace.tenant?;
+        let Problem::RemoteBase { url, .. } = problem else {
+            return None;
+        };
+        GitUrl::parse(url).filter(|base| tenant.has_url(&base.clone_url()))
+    })
+}
