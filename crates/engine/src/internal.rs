@@ -16,6 +16,9 @@ pub use crate::fix::{
 pub use crate::pool::{install, on_own_threads};
 pub use crate::project::baseline_file::{BaselineSource, read_baseline};
 use crate::project::checkout::Checkout;
+pub use crate::project::fleet::{
+    Fleet, has_tenant, reviewed_repository, tenant_readers, with_own_paths,
+};
 pub use crate::project::line_endings::restore_line_endings;
 pub use crate::project::merge::{Merge, merge_into, merge_of, own_tree};
 pub use crate::project::own_files::{OwnFile, own_file};

@@ -15,6 +15,7 @@ mod readers;
 mod schemas;
 mod search;
 mod sources;
+mod tenant;
 mod unreadable;
 
 use std::collections::BTreeMap;
@@ -31,6 +32,7 @@ use self::encrypted::Ciphertexts;
 use self::hidden_edits::EditedFiles;
 use self::local_copies::LocalCopies;
 use crate::applied::Arrival;
+use crate::project::fleet::{has_tenant, reviewed_repository};
 use crate::{Analysis, Comparison, Error, Packages, Project};
 
 pub(crate) const BUILD_FAILS: &str = "its build fails; `fluxlint check` shows why";
@@ -109,13 +111,16 @@ pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
     account.add_rendering_gaps(reviewed, &explained);
     account.add_analysis_gaps(reviewed);
     account.add_removed_entrypoints(reviewed);
-    account.add_conflict(reviewed.head);
-    account.add_fetch_notices(comparison);
+    account.add_conflict(reviewed_repository(reviewed.head));
+    if !has_tenant(reviewed.head) {
+        account.add_fetch_notices(comparison);
+    }
 
     // This attaches files to the gaps that exist already.
     files::record(reviewed.projects(), complete, &explained, &mut account);
     account.add_arrival(reviewed.arrival);
     unreadable::record(reviewed, &mut account)?;
+    tenant::record(reviewed, &mut account)?;
 
     // A resumed component can have secrets that the ordinary snapshots lack.
     account.redact(|text| complete.redact(&comparison.redact(text)));

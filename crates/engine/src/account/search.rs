@@ -91,6 +91,8 @@ impl Replacement {
     /// Translates a path that the build has read to one of the repository.
     pub fn locate(&self, path: EcoString) -> Option<EcoString> {
         match self {
+            // The tenant's chart takes precedence over the override of its repository.
+            _ if flux::internal::tenant_path(&path).is_some() => Some(path),
             Replacement::Absent => Some(path),
             Replacement::Outside => None,
             // A committed override is read from the tree, and has full paths already.
@@ -259,7 +261,7 @@ impl Search<'_> {
             }
         }
 
-        if root.is_none() && matches!(replacement, Replacement::Absent) {
+        if root.is_none() && files.tenant.is_empty() && matches!(replacement, Replacement::Absent) {
             self.published(rendered, component, files);
         }
     }

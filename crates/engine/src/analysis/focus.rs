@@ -10,8 +10,9 @@ use lint::{Finding, Severity, Status};
 use model::{Component, ComponentKey, Identity, RenderedEntrypoint, State};
 use yaml::{SourceMap, Span};
 
+use crate::project::fleet::readers;
 use crate::render::settings;
-use crate::{Analysis, Error, Project, RenderOptions, pool};
+use crate::{Analysis, Error, Project, RenderOptions, Snapshot, pool};
 
 /// The requested files and directories that are inside clusters.
 #[derive(Default)]
@@ -19,6 +20,8 @@ pub struct Focus {
     paths: Vec<EcoString>,
     /// The entrypoints that are rendered only because of them.
     entrypoints: BTreeSet<EcoString>,
+    /// Whether the paths are the files of a tenant.
+    is_tenant: bool,
 }
 
 impl Focus {
@@ -92,9 +95,34 @@ impl Focus {
         Ok(focus)
     }
 
+    /// Selects the findings about the tenant of a fleet.
+    pub fn on_tenant() -> Self {
+        Focus {
+            paths: vec![flux::internal::TENANT_DIRECTORY.into()],
+            entrypoints: BTreeSet::new(),
+            is_tenant: true,
+        }
+    }
+
+    /// Returns a test for the findings of an entrypoint that concern the paths.
+    pub fn selector<'a>(
+        &'a self,
+        snapshot: &'a Snapshot,
+        rendered: &'a RenderedEntrypoint,
+    ) -> impl Fn(&Finding) -> bool + use<'a> {
+        let mut subjects = Subjects::new(&self.paths, rendered, snapshot.source_map());
+        if self.is_tenant {
+            // It is known which components read the tenant, so the failures of others do not count.
+            subjects.failed.clear();
+            let own = readers(snapshot).filter(|it| *it.entrypoint == rendered.entrypoint);
+            subjects.components.extend(own.map(|it| &it.component.key));
+        }
+        move |finding| subjects.include(finding)
+    }
+
     /// Whether only some findings of an entrypoint are reported.
     pub fn narrows(&self, entrypoint: &str) -> bool {
-        self.entrypoints.contains(entrypoint)
+        self.is_tenant || self.entrypoints.contains(entrypoint)
     }
 
     /// Removes the findings about other paths. Returns a line that counts them, if there are any.
@@ -103,11 +131,11 @@ impl Focus {
         let mut omitted = Vec::new();
         for (rendered, result) in snapshot.entrypoints().iter().zip(&mut analysis.results) {
             if self.narrows(&rendered.entrypoint) {
-                let subjects = Subjects::new(&self.paths, rendered, snapshot.source_map());
-                let others = result.findings.extract_if(.., |one| !subjects.include(one));
+                let is_selected = self.selector(&snapshot, rendered);
+                let others = result.findings.extract_if(.., |one| !is_selected(one));
                 let others: Vec<Severity> = others.map(|finding| finding.severity).collect();
                 // The remaining findings no longer explain the course of the bootstrap.
-                if others.contains(&Severity::Error) {
+                if self.is_tenant || others.contains(&Severity::Error) {
                     result.timing = None;
                 }
                 omitted.extend(others);
@@ -132,6 +160,9 @@ impl Focus {
 
         (!counts.is_empty()).then(|| {
             let counts = counts.join(", ");
+            if self.is_tenant {
+                return format!("not shown, because they concern the rest of the fleet: {counts}");
+            }
             format!("not shown, because they concern other paths: {counts} (`fluxlint check` shows them)")
         })
     }

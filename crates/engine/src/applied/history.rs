@@ -47,8 +47,9 @@ impl<'a> History<'a> {
         control: &Control,
     ) -> Option<Self> {
         let project = &revisions.base.project;
-        let repository = GitRepository::around(project.root()?).ok()?;
-        let mut ancestry = Ancestry::new(&repository, project.revision().unwrap_or("HEAD"));
+        let reviewed = crate::project::fleet::reviewed_repository(project);
+        let repository = GitRepository::around(reviewed.root()?).ok()?;
+        let mut ancestry = Ancestry::new(&repository, reviewed.revision().unwrap_or("HEAD"));
 
         let own = Commit {
             hash: ancestry.hash(0)?,

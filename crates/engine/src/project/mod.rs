@@ -5,6 +5,7 @@ pub(crate) mod catalog;
 pub(crate) mod checkout;
 pub(crate) mod config_file;
 mod declarations;
+pub(crate) mod fleet;
 pub(crate) mod line_endings;
 pub(crate) mod merge;
 pub(crate) mod own_files;
@@ -117,6 +118,8 @@ pub struct Project {
     tree: Tree,
     /// The merge into a target that has newer commits, if this is the head of a review.
     merge: Option<Arc<merge::Merge>>,
+    /// The fleet and the tenant, if the project combines two repositories.
+    pub(crate) parts: Option<Arc<fleet::Parts>>,
     config: Configuration,
     pub(crate) config_file: Option<ConfigFile>,
     /// Notices about configuration files that are ignored.
@@ -215,6 +218,7 @@ impl Project {
             fetches_objects: false,
             tree,
             merge: None,
+            parts: None,
             config: Configuration::default(),
             config_file: None,
             notices: Vec::new(),
@@ -254,6 +258,9 @@ impl Project {
     ///
     /// Fails if `reference` is unknown, or the clone lacks a common ancestor or its files.
     pub fn base(&self, reference: &str) -> Result<Self, Error> {
+        if let Some(parts) = &self.parts {
+            return Ok(self.with_tenant(parts, &parts.own.base(reference)?));
+        }
         self.base_at(&self.merge_base(reference)?)
     }
 

@@ -26,6 +26,10 @@ pub fn gate_updates(head: &mut Project, gated: config::internal::Gated) {
 ///
 /// Fails if the project is not in Git, or the commit is unreadable.
 pub fn at_commit(project: &Project, commit: &str) -> Result<Project, Error> {
+    if let Some(parts) = &project.parts {
+        return Ok(project.with_tenant(parts, &at_commit(&parts.own, commit)?));
+    }
+
     let root = project.resolve("");
     let (tree, _) = revision::tree(&root, commit, fetch(project.fetches_objects))?;
     Ok(Project {

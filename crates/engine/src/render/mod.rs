@@ -178,7 +178,7 @@ impl Project {
             roots: &roots,
             head_settings: head_settings.as_ref(),
             records: Some(&records.for_render),
-            tenant: None,
+            tenant: self.parts.as_ref().map(|parts| &parts.tenant),
         };
 
         let (mut repository, packages) = match &cluster_file {
@@ -327,6 +327,17 @@ impl Project {
         let mut settings = Settings::from_config(config);
         if let Some(declarations) = &self.head_declarations {
             declarations.add_to(&mut settings, entrypoint);
+        }
+
+        // A tenant must not be able to derive anything from the Secrets of the fleet.
+        if self.parts.is_some() {
+            let secrets = settings
+                .substitutions
+                .iter_mut()
+                .filter(|it| it.kind == "Secret");
+            for (_, value) in secrets.flat_map(|it| &mut it.variables) {
+                *value = None;
+            }
         }
         settings
     }

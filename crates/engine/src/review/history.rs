@@ -4,6 +4,7 @@ use ecow::EcoString;
 use vfs::GitRepository;
 use vfs::internal::{CommitMessage, commit_id, count_commits};
 
+use crate::project::fleet::{has_tenant, reviewed_repository};
 use crate::project::merge::merge_of;
 use crate::{Error, Project};
 
@@ -87,6 +88,7 @@ pub fn base_has_moved(head: &Project, reference: &str) -> Option<usize> {
 
 /// Whether `base` is the commit of `head`, so that only uncommitted changes are compared.
 pub fn is_own_base(head: &Project, base: &Project) -> bool {
+    let (head, base) = (reviewed_repository(head), reviewed_repository(base));
     let (Ok(repository), Some(base)) = (repository(head), base.revision()) else {
         return false;
     };
@@ -117,12 +119,23 @@ pub fn base_of_push(head: &Project, branch: &str, before: &str, after: &str) -> 
 }
 
 /// Returns a function that makes the project's file names relative to the root of its Git
-/// repository. Names of files in remote sources stay unchanged.
+/// repository. Names of files in remote sources stay unchanged, and those in the fleet of a
+/// tenant start with `fleet:`.
 pub fn git_paths(project: &Project) -> impl Fn(&str) -> String {
-    let prefix = git_prefix(project).unwrap_or_default();
+    let prefix = git_prefix(reviewed_repository(project)).unwrap_or_default();
     move |file| match vfs::join(&prefix, file) {
+        _ if has_tenant(project) => path_beside_fleet(project, &prefix, file),
         Ok(path) if !prefix.is_empty() && project.tree().probe(file).is_some() => path.into(),
         _ => file.into(),
+    }
+}
+
+fn path_beside_fleet(project: &Project, prefix: &str, file: &str) -> String {
+    match flux::internal::tenant_path(file) {
+        Some(own) => vfs::join(prefix, own).map_or_else(|_| own.into(), String::from),
+        // The tenant may have a file of the same name, which must not get the annotation.
+        None if project.tree().probe(file).is_some() => format!("fleet:{file}"),
+        None => file.into(),
     }
 }
 

@@ -183,6 +183,12 @@ impl<'a> Suppressions<'a> {
             if self.options.is_from_packages && location.file.contains("://") {
                 continue;
             }
+            // Nor must a tenant switch off what its fleet treats as an error.
+            if finding.severity == crate::Severity::Error
+                && flux::internal::tenant_path(&location.file).is_some()
+            {
+                continue;
+            }
             comments.extend(comments_at(
                 finding.rule,
                 finding.name,
@@ -207,6 +213,7 @@ pub fn unblock_suppressed(
         let has_comment = [Some(diagnostic.span), embedded_line(diagnostic, source_map)]
             .into_iter()
             .filter_map(|span| source_map.location(span?))
+            .filter(|at| flux::internal::tenant_path(&at.file).is_none())
             .any(|at| is_suppressed_at(rule.id, rule.name, &at, source_map));
         if has_comment || is_ignored(diagnostic, entrypoint, config, today) {
             diagnostic.blocks = None;
