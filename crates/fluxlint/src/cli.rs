@@ -17,6 +17,7 @@ mod deploy;
 mod diff;
 mod externals;
 mod file;
+mod fleet;
 mod graph;
 mod help;
 mod import;
@@ -43,6 +44,7 @@ pub use conventions::{definition, parse};
 pub use deploy::{DeployArgs, DeployFormat};
 pub use diff::{DiffArgs, DiffFormat};
 pub use externals::ExternalsArgs;
+pub use fleet::FleetArgs;
 pub use graph::{GraphArgs, GraphFormat};
 pub use import::ImportArgs;
 pub use init::{InitArgs, Service};
@@ -192,6 +194,9 @@ pub struct CheckArgs {
 
     #[command(flatten)]
     pub repo: RepoArgs,
+
+    #[command(flatten)]
+    pub fleet: FleetArgs,
 
     /// Compare with the merge base of this branch, tag or commit: report what the change does to
     /// a running cluster, and fail only on new findings.

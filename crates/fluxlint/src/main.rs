@@ -6,6 +6,7 @@ mod component;
 mod coverage;
 mod definition_file;
 mod failure;
+mod fleet;
 mod interrupt;
 mod job_log;
 mod observations;

@@ -18,6 +18,14 @@ static REDACTORS: RwLock<Vec<Arc<Redactor>>> = RwLock::new(Vec::new());
 /// Whether a write has found that nothing reads standard output any more.
 static IS_STDOUT_CLOSED: AtomicBool = AtomicBool::new(false);
 
+/// Whether the project combines a fleet with a tenant.
+static HAS_TENANT: AtomicBool = AtomicBool::new(false);
+
+/// Makes all further output name the files of a tenant by their paths in its own repository.
+pub fn use_tenant_paths() {
+    HAS_TENANT.store(true, Ordering::Relaxed);
+}
+
 /// Keeps the secrets of a snapshot out of all further output.
 pub fn protect(snapshot: &Snapshot) {
     add_redactor(snapshot.redactor());
@@ -45,7 +53,10 @@ pub fn is_stdout_closed() -> bool {
 fn redact(text: &str, method: for<'a> fn(&Redactor, &'a str) -> Cow<'a, str>) -> String {
     let redactors = REDACTORS.read().unwrap_or_else(PoisonError::into_inner);
     // The default redactor removes the credentials of URLs before anything is rendered.
-    let text = method(&Redactor::default(), text).into_owned();
+    let mut text = method(&Redactor::default(), text).into_owned();
+    if HAS_TENANT.load(Ordering::Relaxed) {
+        text = engine::internal::with_own_paths(&text);
+    }
     redactors
         .iter()
         .fold(text, |text, redactor| method(redactor, &text).into_owned())

@@ -26,6 +26,8 @@ pub struct Revisions {
     pub reference: Option<String>,
     /// The commits between them, if the command reads their messages.
     pub commits: Vec<CommitMessage>,
+    /// The fleet after its own change, with `--fleet-base`.
+    pub changed_fleet: Option<engine::internal::Fleet>,
 }
 
 /// Opens the repository and reads its configuration.

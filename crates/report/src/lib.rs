@@ -63,7 +63,7 @@ pub mod internal {
     pub use crate::junit::render as junit;
     pub use crate::markdown::render as markdown;
     pub use crate::merge::stored::{Recording, Restored, record, restore};
-    pub use crate::resolved::{Detail, Finding, Inputs, Location, Member, Report};
+    pub use crate::resolved::{Detail, Finding, Inputs, Location, Member, Report, TenantScope};
     pub use crate::sarif::render as sarif;
     pub use crate::text::headlines;
     pub use crate::text::render as text;

@@ -17,6 +17,7 @@
 //! | `approval` | binds `Fluxlint-Accept:` lines to records |
 //! | `outline` | names the position of a line, for both of these |
 //! | `positions` | points the records of a merge at the files of the change |
+//! | `fleet` | names a tenant's files, and finds the order in which to merge two repositories |
 //! | `decide` | the only place that chooses the verdict and the exit status |
 //! | `shard` | stores the records of a shard, and merges those of all |
 //!
@@ -25,6 +26,7 @@
 mod approval;
 mod decide;
 mod evaluate;
+mod fleet;
 mod outline;
 mod positions;
 mod request;

@@ -64,6 +64,8 @@ pub struct Details {
     pub baseline: BaselineSource,
     /// The versions that the head is reviewed for.
     pub upgrade: Upgrade,
+    /// The fleet after a change of its own, if the revisions are those of its tenant.
+    pub changed_fleet: Option<engine::internal::Fleet>,
     /// The commit and the flags that must be equal in all shards.
     pub shard_inputs: BTreeMap<String, String>,
 }

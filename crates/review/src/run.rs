@@ -1,6 +1,6 @@
 //! Runs a review from the request to the document.
 
-use engine::internal::Focus;
+use engine::internal::{Focus, has_tenant, reviewed_repository, tenant_readers};
 use engine::{Analysis, Comparison, Error, Project, RenderOptions, Snapshot};
 use report::internal::review::{Base, Heading, Record, Review};
 
@@ -52,12 +52,20 @@ pub fn run(request: &Request, options: &RenderOptions<'_>) -> Result<Reviewed, E
     options.cache.get_or_insert_default();
 
     let approvals = Approvals::new(&request.policy.accept, &request.details.commits);
-    let scenarios = scenario::evaluate_all(request, &approvals, &options)?;
+    let mut scenarios = scenario::evaluate_all(request, &approvals, &options)?;
     let comparison = &scenarios.committed.ordinary.comparison;
     let unknown = approvals.unknown_objects(comparison, &scenarios.records);
 
     let reviewed = comparison.head().entrypoints().iter();
     let reviewed = reviewed.chain(comparison.removed_entrypoints());
+    // A tenant sees only the clusters that it is part of.
+    let readers = tenant_readers(comparison.head());
+    let reviewed = reviewed.filter(|rendered| {
+        let name = Some(cluster_name(&rendered.entrypoint));
+        !has_tenant(&request.head)
+            || readers.contains_key(rendered.entrypoint.as_str())
+            || scenarios.records.iter().any(|it| it.entrypoint == name)
+    });
     let heading = Heading {
         version: model::internal::PROGRAM_VERSION.into(),
         base: describe_base(request),
@@ -83,6 +91,10 @@ pub fn run(request: &Request, options: &RenderOptions<'_>) -> Result<Reviewed, E
         (None, Some(name)) => return Err(approval::refuse(name, &scenarios.records)),
         (None, None) => None,
     };
+
+    if let Some(changed) = &request.details.changed_fleet {
+        crate::fleet::add_order(changed, request, &gate, &options, &mut scenarios)?;
+    }
 
     let mut review = conclude(heading, scenarios.records, &gate);
     if let Some(stored) = stored {
@@ -119,20 +131,21 @@ pub(crate) fn focused<'a>(
 
 fn describe_base(request: &Request) -> Option<Base> {
     let reference = request.details.reference.as_ref()?;
+    let head = reviewed_repository(&request.head);
     let mut base = Base {
         reference: reference.clone(),
-        commit: request.base.revision()?.into(),
-        newer_commits: engine::internal::base_has_moved(&request.head, reference).unwrap_or(0),
+        commit: reviewed_repository(&request.base).revision()?.into(),
+        newer_commits: engine::internal::base_has_moved(head, reference).unwrap_or(0),
         merged_into: None,
         conflicts: Vec::new(),
     };
 
-    if let Some(merge) = engine::internal::merge_of(&request.head) {
+    if let Some(merge) = engine::internal::merge_of(head) {
         base.commit.clone_from(&merge.merge_base);
         match &merge.result {
             Ok(_) => base.merged_into = Some(merge.target.clone()),
             Err(paths) => {
-                let in_git = engine::internal::git_paths(&request.head);
+                let in_git = engine::internal::git_paths(head);
                 base.conflicts = paths.iter().map(|path| in_git(path)).collect();
             }
         }

@@ -55,7 +55,11 @@ pub(crate) fn evaluate_all(
         ));
     }
 
-    crate::positions::relocate(&mut drafts, &request.head);
+    crate::fleet::use_own_paths(&mut drafts, request)?;
+    crate::positions::relocate(
+        &mut drafts,
+        engine::internal::reviewed_repository(&request.head),
+    );
 
     let (mut records, mut deferred) = (Vec::new(), Vec::new());
     for draft in drafts {

@@ -33,7 +33,10 @@ const HEADINGS: [(&str, &str); 6] = [
         "baseline no-baseline write-baseline update-baseline",
     ),
     ("Cluster", "kubeconfig context"),
-    ("Repository", "repo rev config allow-program entrypoint"),
+    (
+        "Repository",
+        "repo rev fleet fleet-source fleet-base config allow-program entrypoint",
+    ),
     (
         "Network and cache",
         "offline refresh clone cache-dir no-cache build-cache-size no-private-network",

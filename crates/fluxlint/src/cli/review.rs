@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 use config::{Pattern, Version};
 
-use super::{FailOn, RepoArgs, file};
+use super::{FailOn, FleetArgs, RepoArgs, file};
 
 /// Prints `safe`, `check` (new warnings), `unsafe` or `not proven`, and then only what the change
 /// causes.
@@ -107,6 +107,14 @@ pub struct ReviewArgs {
 
     #[command(flatten)]
     pub repo: RepoArgs,
+
+    #[command(flatten)]
+    pub fleet: FleetArgs,
+
+    /// Treat the fleet's checkout as a change to this branch, tag or commit, and report which of
+    /// the two changes to merge first. The verdict is that of merging this one now.
+    #[arg(long, value_name = "REF", requires = "fleet", conflicts_with_all = ["flux_version", "kube_version"])]
+    pub fleet_base: Option<String>,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, ValueEnum)]

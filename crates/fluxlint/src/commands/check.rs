@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use engine::internal::Focus;
+use engine::internal::{Focus, has_tenant};
 use engine::{Analysis, AnalysisOptions, Comparison, Error, Project, RenderOptions};
 use init::internal::Benefit;
 use lint::{Notice, Selection, Severity};
@@ -17,7 +17,7 @@ use crate::commands::verdict::gate::Gates;
 use crate::commands::watch::{self, Flags, Task};
 use crate::commands::{baseline, fix, rules, shard, verify};
 use crate::project::Revisions;
-use crate::{Outcome, coverage, observations, output, project};
+use crate::{Outcome, coverage, fleet, observations, output, project};
 
 /// Checks a repository and writes the reports.
 pub fn run(args: &CheckArgs, quiet: bool) -> Result<Outcome, Error> {
@@ -80,6 +80,41 @@ impl<'a> Check<'a> {
             quiet,
         })
     }
+
+    /// Returns the fleet with the files of a tenant.
+    fn in_fleet(&self, tenant: Project) -> Result<Project, Error> {
+        let args = self.args;
+        let of_whole_clusters = [
+            ("--write-baseline", args.baseline.write_baseline),
+            ("--update-baseline", args.baseline.update_baseline),
+            ("--gate", args.gate.is_some()),
+            ("--fail-on-not-proven", args.fail_on_not_proven),
+            (
+                "--engine upstream",
+                matches!(args.engine, EngineChoice::Upstream),
+            ),
+        ];
+        if let Some((flag, _)) = of_whole_clusters.iter().find(|(_, is_set)| *is_set) {
+            return Err(Error::new(format!("{flag} cannot be used with --fleet"))
+                .help("it concerns whole clusters, so use it in the fleet's own repository"));
+        }
+
+        let opener = fleet::Opener {
+            args: &args.fleet,
+            repo: &args.repo,
+            render_options: &self.render_options,
+            target: args.base.as_deref(),
+            fleet_base: None,
+            quiet: self.quiet,
+        };
+        let base = opener.target.map(|it| tenant.base(it)).transpose()?;
+        Ok(
+            match opener.open(base.as_ref().unwrap_or(&tenant), &tenant)? {
+                Some(fleet) => fleet.current.with(&tenant),
+                None => tenant,
+            },
+        )
+    }
 }
 
 impl Task for Check<'_> {
@@ -93,6 +128,7 @@ impl Task for Check<'_> {
             repo: &args.repo,
             watch: args.watch,
             has_base: args.base.is_some(),
+            has_fleet: args.fleet.fleet.is_some(),
             inputs: inputs.chain(&args.cluster_state).collect(),
             outputs: reports.chain(&args.report.output).collect(),
         }
@@ -103,6 +139,10 @@ impl Task for Check<'_> {
     }
 
     fn revisions(&self, mut head: Project) -> Result<Revisions, Error> {
+        if self.args.fleet.fleet.is_some() {
+            head = self.in_fleet(head)?;
+        }
+
         // A wrong path is reported before anything is rendered.
         baseline::validate(self.args, &head)?;
         self.rules.enable(head.config_mut());
@@ -113,12 +153,17 @@ impl Task for Check<'_> {
             head,
             reference: None,
             commits: Vec::new(),
+            changed_fleet: None,
         })
     }
 
     fn analyse(&self, Revisions { head, base, .. }: &Revisions) -> Result<Checked, Error> {
         let (args, mut render_options) = (self.args, self.render_options.clone());
-        let focus = Focus::select(head, &mut render_options)?;
+        let mut focus = Focus::select(head, &mut render_options)?;
+        if has_tenant(head) {
+            focus = Focus::on_tenant();
+        }
+
         let (snapshot, comparison) = match base {
             Some(base) => {
                 let comparison = project::compare_with(head, base, render_options, self.quiet)?;
@@ -178,6 +223,7 @@ impl Task for Check<'_> {
         // `init` reads neither revisions nor cluster files, and would also declare the resources
         // of findings that are not shown.
         let offers_init = revisions.base.is_none()
+            && !has_tenant(head)
             && head.revision().is_none()
             && analysis.snapshot().packages().file.is_none()
             && args.report.only.is_empty()
@@ -189,8 +235,9 @@ impl Task for Check<'_> {
             shard: None,
             omitted,
             init: offers_init.then_some(head),
+            has_tenant: has_tenant(head),
             // After `--fix`, its own summary explains the fixes that remain.
-            offers_fixes: !args.fix && head.revision().is_none(),
+            offers_fixes: !args.fix && !has_tenant(head) && head.revision().is_none(),
             fails,
             started,
             verbose: args.verbose,
@@ -272,6 +319,8 @@ pub fn with_inputs<T>(
 pub struct Reports<'a> {
     pub args: &'a ReportArgs,
     pub paths: MapPath<'a>,
+    /// Whether the files are those of a fleet and its tenant.
+    pub has_tenant: bool,
     pub shard: Option<ShardResult>,
     /// The line about findings that do not concern the requested paths.
     pub omitted: Option<String>,
@@ -290,13 +339,24 @@ impl Reports<'_> {
     /// Writes all requested reports, with an additional notice.
     pub fn write(&self, analysis: &Analysis, notice: Option<Notice>) -> Result<(), Error> {
         let notices = Vec::from_iter(analysis.notices().iter().cloned().chain(notice));
-        let report = with_inputs(analysis, &notices, |inputs| {
+        let mut report = with_inputs(analysis, &notices, |inputs| {
             Report::new(&Inputs {
                 elapsed: self.started.elapsed(),
                 coverage: coverage::of_analysis(analysis),
                 ..inputs
             })
         });
+
+        if self.has_tenant {
+            let readers = engine::internal::tenant_readers(analysis.snapshot());
+            report.restrict(&formats::TenantScope {
+                has_file: &|file| flux::internal::tenant_path(file).is_some(),
+                has_reader: &|entrypoint, key| {
+                    readers.get(entrypoint).is_some_and(|it| it.contains(&key))
+                },
+                paths: self.paths,
+            });
+        }
 
         // The text has a place of its own for this line.
         let with_omitted = self

@@ -49,6 +49,7 @@ pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
         .read_manifests(&manifests, network.as_ref())?
         .analyse(&options);
     let reports = check::Reports {
+        has_tenant: false,
         args: &args.report,
         paths: &str::to_owned,
         shard: None,

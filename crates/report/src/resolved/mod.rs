@@ -6,6 +6,7 @@
 mod entrypoint;
 mod finding;
 mod location;
+mod tenant;
 
 use std::time::Duration;
 
@@ -20,6 +21,7 @@ pub use finding::{Detail, Finding, Member};
 pub(crate) use finding::{Fix, Standing};
 pub(crate) use location::Content;
 pub use location::Location;
+pub use tenant::TenantScope;
 
 use crate::Run;
 use crate::coverage::Coverage;

@@ -1,9 +1,10 @@
 //! Turns findings into records.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::EcoString;
 use engine::Analysis;
+use engine::internal::{Focus, has_tenant};
 use lint::internal::properties;
 use lint::{Finding, Severity};
 use model::{Identity, RenderedEntrypoint, State};
@@ -91,7 +92,22 @@ pub fn counts(analysis: &Analysis, finding: &Finding) -> bool {
 impl Evaluation {
     /// Records the findings of the ordinary view, and the new ones that only another view has.
     pub(super) fn add_findings(&self, values: &Values<'_>, drafts: &mut Vec<Draft>) {
+        // The existing findings in the rest of a fleet are no concern of its tenant.
+        let (focus, snapshot) = (Focus::on_tenant(), self.ordinary.comparison.head());
+        let mut selectors = BTreeMap::new();
+        if has_tenant(&self.revisions.head) {
+            for rendered in snapshot.entrypoints() {
+                selectors.insert(&rendered.entrypoint, focus.selector(snapshot, rendered));
+            }
+        }
+
         for found in self.ordinary.findings() {
+            let selector = selectors.get(&found.finding.entrypoint);
+            if found.finding.is_existing()
+                && selector.is_some_and(|selects| !selects(found.finding))
+            {
+                continue;
+            }
             drafts.extend(self.record(&self.ordinary, found, values));
         }
 

@@ -19,7 +19,7 @@ use crate::cli::{BaselineArgs, ReviewArgs, ReviewFormat};
 use crate::commands::watch::{self, Flags, Task};
 use crate::commands::{baseline, fix, shard};
 use crate::project::Revisions;
-use crate::{Outcome, output, project};
+use crate::{Outcome, fleet, output, project};
 
 /// Reviews a change and writes the reports.
 pub fn run(args: &ReviewArgs, quiet: bool) -> Result<Outcome, Error> {
@@ -80,6 +80,7 @@ impl Task for Reviewer<'_> {
             repo: &args.repo,
             watch: args.watch,
             has_base: true,
+            has_fleet: args.fleet.fleet.is_some(),
             inputs: args.baseline.iter().collect(),
             outputs: reports.chain(&args.output).collect(),
         }
@@ -97,6 +98,20 @@ impl Task for Reviewer<'_> {
         };
         base::require_change(self.args, &request.head, &request.base)?;
 
+        let opener = fleet::Opener {
+            args: &self.args.fleet,
+            repo: &self.args.repo,
+            render_options: &self.render_options,
+            target: request.details.reference.as_deref(),
+            fleet_base: self.args.fleet_base.as_deref(),
+            quiet: self.quiet,
+        };
+        if let Some(fleet) = opener.open(&request.base, &request.head)? {
+            request.base = fleet.current.with(&request.base);
+            request.head = fleet.current.with(&request.head);
+            request.details.changed_fleet = fleet.changed;
+        }
+
         // `--fix` analyses the head by itself, and must see the rules and versions of the review.
         self.apply_flags(&mut request);
         Ok(Revisions {
@@ -104,6 +119,7 @@ impl Task for Reviewer<'_> {
             base: Some(request.base),
             reference: request.details.reference,
             commits: request.details.commits,
+            changed_fleet: request.details.changed_fleet,
         })
     }
 
@@ -133,6 +149,7 @@ impl Reviewer<'_> {
         let mut request = Request::new(base.clone(), revisions.head.clone());
         request.details.reference = revisions.reference.clone();
         request.details.commits = revisions.commits.clone();
+        request.details.changed_fleet = revisions.changed_fleet.clone();
         self.apply_flags(&mut request);
 
         if self.args.shard.is_some() {

@@ -47,6 +47,7 @@ pub struct Flags<'a> {
     pub repo: &'a RepoArgs,
     pub watch: bool,
     pub has_base: bool,
+    pub has_fleet: bool,
     pub inputs: Vec<&'a PathBuf>,
     pub outputs: Vec<&'a PathBuf>,
 }
@@ -57,7 +58,13 @@ pub fn run(task: impl Task) -> Result<Outcome, Error> {
     if flags.watch {
         return watch(task);
     }
-    let revisions = task.revisions(crate::project::open(flags.repo)?)?;
+
+    let head = if flags.has_fleet {
+        crate::fleet::open_tenant(flags.repo)?
+    } else {
+        crate::project::open(flags.repo)?
+    };
+    let revisions = task.revisions(head)?;
     let mut analysed = task.analyse(&revisions)?;
     let outcome = task.report(&revisions, &mut analysed, started);
     // The process is about to exit. Freeing the objects one by one takes as long as linking them.
