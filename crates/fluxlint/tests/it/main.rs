@@ -90,6 +90,7 @@ mod sources;
 mod switching;
 mod template;
 mod tenancy;
+mod tenant_review;
 mod timing;
 mod transitions;
 mod unchecked;

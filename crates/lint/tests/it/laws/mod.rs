@@ -2,6 +2,7 @@
 //! further work.
 
 mod history;
+mod layout;
 
 use std::collections::BTreeSet;
 

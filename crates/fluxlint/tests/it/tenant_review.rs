@@ -1,0 +1,396 @@
+//! `review --fleet` and `check --fleet`.
+
+use testkit::TempRepo;
+
+use crate::common::{ROOT, fluxlint};
+
+const URL: &str = "https://git.example.org/team/shop";
+
+const GIT_SOURCE: &str = "\
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: GitRepository
+metadata: {name: shop, namespace: flux-system}
+spec: {interval: 1m, url: 'https://git.example.org/team/shop', ref: {branch: main}}
+";
+
+const OCI_SOURCE: &str = "\
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: OCIRepository
+metadata: {name: shop, namespace: flux-system}
+spec: {interval: 1m, url: 'oci://registry.example.org/shop', ref: {tag: 1.0.0}}
+";
+
+const SYNC: &str = "\
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: shop, namespace: flux-system}
+spec:
+  interval: 10m
+  path: ./deploy
+  prune: true
+  sourceRef: {kind: GitRepository, name: shop}
+  postBuild:
+    substitute: {REGION: west}
+    substituteFrom: [{kind: Secret, name: settings}]
+";
+
+const RELEASE: &str = "\
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: shop, namespace: flux-system}
+spec:
+  interval: 10m
+  valuesFrom: [{kind: Secret, name: settings, valuesKey: TOKEN, targetPath: token}]
+  chart: {spec: {chart: shop, version: 1.0.0, sourceRef: {kind: HelmRepository, name: shop}}}
+";
+
+const SECRET: &str = "\
+apiVersion: v1
+kind: Secret
+metadata: {name: settings, namespace: flux-system}
+stringData: {TOKEN: zqxjvwk7hq2mzp9x}
+";
+
+const CLAIM: &str = "\
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: uploads, namespace: default}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}
+";
+
+fn config_map(value: &str) -> String {
+    format!(
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: web, namespace: default}}\ndata:\n  a: '{value}'\n"
+    )
+}
+
+struct Repositories {
+    fleet: TempRepo,
+    tenant: TempRepo,
+}
+
+impl Repositories {
+    fn new() -> Self {
+        let fleet = TempRepo::from_files(&[
+            ("cluster/root.yaml", ROOT),
+            ("cluster/source.yaml", GIT_SOURCE),
+            ("cluster/shop.yaml", SYNC),
+            ("cluster/secret.yaml", SECRET),
+        ]);
+        let tenant = TempRepo::from_files(&[
+            (
+                "deploy/kustomization.yaml",
+                "resources: [claim.yaml, web.yaml]\n",
+            ),
+            ("deploy/claim.yaml", CLAIM),
+            ("deploy/web.yaml", &config_map("in ${REGION}")),
+            (
+                "charts/shop/Chart.yaml",
+                "{apiVersion: v2, name: shop, version: 1.1.0}",
+            ),
+            ("charts/shop/templates/claim.yaml", CLAIM),
+            ("charts/shop/templates/web.yaml", &config_map("old")),
+        ]);
+        fleet.commit();
+        tenant.commit();
+        tenant.git(&[
+            "remote",
+            "add",
+            "origin",
+            "git@git.example.org:team/shop.git",
+        ]);
+        Repositories { fleet, tenant }
+    }
+
+    fn with_chart() -> Self {
+        let repos = Self::new();
+        let source = GIT_SOURCE.replace("GitRepository", "HelmRepository");
+        repos.fleet.write(
+            "cluster/source.yaml",
+            source.replace(", ref: {branch: main}", ""),
+        );
+        repos.fleet.write("cluster/shop.yaml", RELEASE);
+        repos
+    }
+
+    fn rename_claim(&self, directory: &str) {
+        self.tenant.write(
+            format!("{directory}/claim.yaml"),
+            CLAIM.replace("uploads", "files"),
+        );
+    }
+
+    /// Runs a command in the tenant, and checks its exit status and parts of its output.
+    #[track_caller]
+    fn expect(&self, command: &str, status: i32, parts: &[&str]) -> String {
+        let mut args = Vec::from_iter(command.split(' '));
+        if args[0] == "review" {
+            args.extend(["--base", "main"]);
+        }
+        let command = fluxlint(&args).arg("--fleet").arg(self.fleet.path());
+        let output = command.current_dir(self.tenant.path()).output().unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+
+        assert_eq!(output.status.code(), Some(status), "{text}");
+        assert!(!text.contains("tenant-files"), "{text}");
+        for part in parts {
+            assert!(text.contains(part), "no {part:?} in\n{text}");
+        }
+        text
+    }
+}
+
+#[test]
+fn a_git_source_changes_on_merging_or_when_it_is_promoted() {
+    let repos = Repositories::new();
+    repos
+        .tenant
+        .write("deploy/web.yaml", config_map("near ${REGION}"));
+    let text = repos.expect(
+        "review -v",
+        0,
+        &["safe", "near west", "1 file in 1 cluster"],
+    );
+    assert!(!text.contains("promoted"), "{text}");
+
+    repos.rename_claim("deploy");
+    repos.fleet.write(
+        "cluster/source.yaml",
+        GIT_SOURCE.replace("branch: main", "tag: v1.0.0"),
+    );
+    repos.expect(
+        "review",
+        1,
+        &["FL-D013", " deploy/claim.yaml:3", "when this is promoted"],
+    );
+}
+
+#[test]
+fn an_artifact_is_named_or_found_by_the_command_that_pushes_it() {
+    let repos = Repositories::new();
+    repos.fleet.write("cluster/source.yaml", OCI_SOURCE);
+    repos.fleet.write(
+        "cluster/shop.yaml",
+        SYNC.replace("GitRepo", "OCIRepo").replace("./deploy", "./"),
+    );
+    repos.rename_claim("deploy");
+
+    repos.expect(
+        "review",
+        2,
+        &["OCIRepository/flux-system/shop", "--fleet-source"],
+    );
+    repos.expect("review --fleet-source shpo", 2, &["`shpo`"]);
+    repos.expect("review --fleet-source shop=nowhere", 2, &["`nowhere`"]);
+    repos.expect(
+        "review --fleet-source shop=deploy",
+        1,
+        &[" deploy/claim.yaml:3"],
+    );
+
+    let push = "flux push artifact oci://registry.example.org/shop:$TAG --path=./deploy\n";
+    repos.tenant.write("publish.sh", push);
+    repos.tenant.commit();
+    repos.tenant.write("deploy/claim.yaml", CLAIM);
+    repos.expect("review", 1, &["FL-D013", "when this is promoted"]);
+}
+
+#[test]
+fn a_chart_is_found_by_its_name() {
+    let repos = Repositories::with_chart();
+    repos.rename_claim("charts/shop/templates");
+    let expected = [
+        "FL-D013",
+        "when this is promoted",
+        " charts/shop/templates/claim.yaml:",
+    ];
+    repos.expect("review", 1, &expected);
+
+    let (release, _) = RELEASE.split_once("chart: {").unwrap();
+    repos.fleet.write("cluster/source.yaml", OCI_SOURCE);
+    repos.fleet.write(
+        "cluster/shop.yaml",
+        format!("{release}chartRef: {{kind: OCIRepository, name: shop}}\n"),
+    );
+    repos.expect("review", 1, &expected);
+}
+
+#[test]
+fn a_remote_base_is_read_from_the_tenant() {
+    let repos = Repositories::new();
+    repos.fleet.write(
+        "cluster/shop.yaml",
+        SYNC.replace("name: shop}", "name: flux-system}"),
+    );
+    repos.fleet.write(
+        "deploy/kustomization.yaml",
+        format!("resources: ['{URL}//deploy?ref=main']\n"),
+    );
+    repos.rename_claim("deploy");
+    repos.expect(
+        "review",
+        1,
+        &["FL-D013", " deploy/claim.yaml:3", "1 file in 1 cluster"],
+    );
+}
+
+#[test]
+fn an_unread_manifest_is_not_safe() {
+    let repos = Repositories::new();
+    repos.tenant.write("README.md", "A shop.\n");
+    repos.expect("review --automerge", 0, &["safe"]);
+
+    repos.rename_claim("charts/shop/templates");
+    repos.expect(
+        "review --automerge",
+        1,
+        &["not verified", "charts/shop/templates/claim.yaml"],
+    );
+}
+
+#[test]
+fn only_the_settings_of_the_fleet_apply() {
+    let repos = Repositories::new();
+    let claim = format!("{CLAIM}sepc: 1 # fluxlint: ignore FL-V009 a test\n");
+    repos
+        .tenant
+        .write(".fluxlint.yaml", "rules: {FL-V009: 'off'}\n");
+    repos.tenant.write("deploy/claim.yaml", claim);
+    for command in ["review", "check"] {
+        repos.expect(command, 1, &["FL-V009", " deploy/claim.yaml:5"]);
+    }
+
+    repos
+        .fleet
+        .write(".fluxlint.yaml", "rules: {FL-V009: 'off'}\n");
+    repos.expect("check", 0, &[]);
+}
+
+#[test]
+fn the_tenant_replaces_its_override() {
+    let repos = Repositories::new();
+    repos.fleet.write("copy/deploy/claim.yaml", CLAIM);
+    repos.rename_claim("deploy");
+    for path in ["copy", "absent"] {
+        let config =
+            format!("sources: {{overrides: [{{kind: GitRepository, name: shop, path: {path}}}]}}");
+        repos.fleet.write(".fluxlint.yaml", config);
+        repos.expect("review", 1, &["FL-D013"]);
+    }
+}
+
+#[test]
+fn the_rest_of_the_fleet_is_not_shown() {
+    let repos = Repositories::new();
+    repos
+        .fleet
+        .write("cluster/payroll.yaml", SYNC.replace("shop", "payroll"));
+    repos
+        .fleet
+        .write("payroll/root.yaml", ROOT.replace("./cluster", "./payroll"));
+    repos.tenant.write("deploy/web.yaml", config_map("new"));
+
+    for command in [
+        "review --format markdown",
+        "review --format json",
+        "check",
+        "check --format markdown",
+    ] {
+        let text = repos.expect(command, 0, &[]);
+        assert!(!text.contains("payroll"), "{text}");
+    }
+}
+
+#[test]
+fn no_part_of_a_secret_of_the_fleet_is_in_any_format() {
+    let variables = Repositories::new();
+    variables.fleet.write(
+        ".fluxlint.yaml",
+        "externals: {substitutions: [{kind: Secret, name: settings, variables: {MORE: zqxjvwk8}}]}",
+    );
+    let value =
+        "${TOKEN} ${TOKEN:0:3} ${TOKEN^^} ${TOKEN:0:1}_${TOKEN:1:1}_ ${TOKEN/j/ } ${MORE:0:3}";
+    variables.tenant.write(
+        "deploy/web.yaml",
+        config_map(value) + "x${TOKEN:0:3}: 1\nunknown: 1\n",
+    );
+
+    let templates = Repositories::with_chart();
+    let value = r#"{{ .Values.token | trunc 3 }} {{ .Values.token | splitList "" | join "_" }} {{ lookup "v1" "Secret" "flux-system" "settings" | dig "data" "TOKEN" "" | b64dec | trunc 3 }}"#;
+    templates.tenant.write(
+        "charts/shop/templates/web.yaml",
+        config_map(value) + "unknown: 1\n",
+    );
+
+    for repos in [variables, templates] {
+        for command in ["review -v", "check -v --base main"] {
+            for format in [
+                "text", "markdown", "json", "github", "gitlab", "sarif", "html", "junit",
+            ] {
+                let text = repos.expect(&format!("{command} --format {format}"), 1, &[]);
+                let plain = text.to_lowercase().replace(['_', '\\'], "");
+                assert!(!plain.contains("zq") && !plain.contains("vwk"), "{text}");
+            }
+        }
+    }
+}
+
+#[test]
+fn coordinated_changes_get_their_order() {
+    let repos = Repositories::new();
+    let command = "review --fleet-base main --fail-on warning";
+    let define = |variables| {
+        repos
+            .fleet
+            .write("cluster/shop.yaml", SYNC.replace("REGION: west", variables))
+    };
+
+    repos
+        .tenant
+        .write("deploy/web.yaml", config_map("in ${ZONE}"));
+    define("REGION: west, ZONE: a");
+    repos.expect(command, 1, &["merge the fleet's change first"]);
+    define("ZONE: a");
+    repos.expect(command, 1, &["neither order"]);
+
+    repos
+        .tenant
+        .write("deploy/web.yaml", config_map("anywhere"));
+    repos.expect(command, 0, &["merge this change first"]);
+    define("REGION: east");
+    repos.expect(command, 0, &["either order"]);
+}
+
+#[test]
+fn a_branch_is_merged_into_its_target_and_can_accept_a_loss() {
+    let repos = Repositories::new();
+    repos.tenant.git(&["branch", "change"]);
+    repos
+        .tenant
+        .write("deploy/claim.yaml", format!("# Uploads.\n{CLAIM}"));
+    repos.tenant.commit();
+    repos.tenant.git(&["checkout", "-q", "change"]);
+    repos.rename_claim("deploy");
+    repos.tenant.commit();
+    repos.expect("review", 1, &[" deploy/claim.yaml:3"]);
+
+    let message = "Rename\n\nFluxlint-Accept: PersistentVolumeClaim/default/uploads";
+    repos
+        .tenant
+        .git(&["commit", "-q", "--amend", "-m", message]);
+    repos.tenant.write("README.md", "A shop.\n");
+    repos.expect("review", 0, &["safe", "accepted data loss"]);
+}
+
+#[test]
+fn unsupported_flags_are_refused() {
+    let repos = Repositories::new();
+    for command in [
+        "review --fix",
+        "review --watch",
+        "check --shard 1/2",
+        "check --fail-on-not-proven",
+    ] {
+        repos.expect(command, 2, &["cannot be used with", "--fleet"]);
+    }
+}
