@@ -33,7 +33,7 @@ impl<'a> Triage<'a> {
                     Severity::Info => continue,
                     Severity::Warning => &mut triage.warnings,
                     Severity::Error => match scope(finding) {
-                        Scope::Defect => &mut triage.defects,
+                        Scope::Defect | Scope::OtherBranch => &mut triage.defects,
                         Scope::Rebuild => &mut triage.rebuild_errors,
                         Scope::Unproven | Scope::Outside => &mut triage.doubts,
                         Scope::Other => &mut triage.other_errors,

@@ -87,7 +87,12 @@ pub(crate) fn groups(report: &Report) -> Vec<Group<'_>> {
         }
 
         if let Some(group) = groups.get_mut(at) {
-            group.scope = group.scope.max(finding.scope);
+            group.scope = group.scope.max(match finding.scope {
+                Some(Scope::Defect) if report.follows_other_branch(&finding.entrypoint) => {
+                    Some(Scope::OtherBranch)
+                }
+                scope => scope,
+            });
             group.components.extend(
                 finding
                     .components

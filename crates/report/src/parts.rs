@@ -21,18 +21,26 @@ pub(crate) enum Part {
     Other,
     Outside,
     Rebuild,
+    OtherBranch,
     Broken,
 }
 
 impl Part {
     /// The parts in the order in which they are printed.
-    pub const ALL: [Part; 4] = [Part::Other, Part::Outside, Part::Rebuild, Part::Broken];
+    pub const ALL: [Part; 5] = [
+        Part::Other,
+        Part::Outside,
+        Part::Rebuild,
+        Part::OtherBranch,
+        Part::Broken,
+    ];
 
     pub fn of(similar: &SimilarFindings<'_>) -> Self {
         match similar.scope() {
             Some(Scope::Other) | None => Part::Other,
             Some(Scope::Outside) => Part::Outside,
             Some(Scope::Rebuild | Scope::Unproven) => Part::Rebuild,
+            Some(Scope::OtherBranch) => Part::OtherBranch,
             Some(Scope::Defect) => Part::Broken,
         }
     }
@@ -42,6 +50,9 @@ impl Part {
             Part::Other => None,
             Part::Outside => Some("must come from outside Git"),
             Part::Rebuild => Some("would stop a rebuild"),
+            Part::OtherBranch => {
+                Some("broken if the branch that the cluster follows has these files")
+            }
             Part::Broken => Some("broken now"),
         }
     }
@@ -92,6 +103,10 @@ pub(crate) fn answer(report: &Report, groups: &[SimilarFindings<'_>], view: &Vie
             "{style}running cluster: {}{style:#}",
             count(defects, "defect")
         );
+    }
+
+    if groups.iter().any(|it| Part::of(it) == Part::OtherBranch) {
+        return "running cluster: not known, because the clusters follow different branches".into();
     }
 
     // The baseline may hide a defect.

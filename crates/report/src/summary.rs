@@ -318,7 +318,7 @@ fn describe(result: &Entrypoint, suspended: usize, verbose: bool) -> Option<Stri
 /// Qualifies a bootstrap that does not converge.
 fn scope<'a>(mut blocking: impl Iterator<Item = &'a Finding>) -> &'static str {
     if blocking.all(|finding| finding.rebuild_only) {
-        " (a running cluster is not affected)"
+        " (rebuild only)"
     } else {
         ""
     }

@@ -41,6 +41,7 @@ running cluster: no defect found; no errors, no warnings; bootstrap: converges
 fn findings_end_with_1() {
     let dir = repository(&[("cluster/settings.yaml", LOST)]);
     check(&dir, &[]).assert().code(1).stderr_eq("").stdout_eq(str![[r#"
+...
 error[FL-G004] missing-namespace: namespace `lost` is never created, but `flux-system/flux-system` needs it
  --> cluster/settings.yaml:5:14
   |
@@ -60,7 +61,7 @@ error[FL-G004] missing-namespace: namespace `lost` is never created, but `flux-s
         .code(1)
         .stdout_eq("");
     let text = std::fs::read_to_string(dir.path().join("out.txt")).unwrap();
-    assert!(text.starts_with("error[FL-G004]"), "{text}");
+    assert!(text.contains("\nerror[FL-G004]"), "{text}");
 }
 
 #[test]
@@ -257,9 +258,10 @@ fn one_rule_alone() {
         .assert()
         .code(1)
         .stdout_eq(str![[r#"
+...
 error[FL-G004] missing-namespace: [..]
 ...
-1 error; [..]
+running cluster: [..]; 1 error; [..]
 ...
 "#]]);
     check(&dir, &["--only", "FL-G003"]).assert().success();
@@ -312,7 +314,7 @@ running cluster: no new defect found; no errors, no warnings (1 suppressed by th
     std::fs::write(dir.path().join("cluster/settings.yaml"), other).unwrap();
     let gone = str![[r#"
 warning: 1 finding is recorded in baseline.json and no longer found (FL-G004 flux-system/flux-system); --update-baseline removes stale entries
-
+...
 error[FL-G004] missing-namespace: namespace `elsewhere` is never created, but `flux-system/flux-system` needs it
 ...
 "#]];

@@ -298,7 +298,7 @@ fn one_run_writes_several_reports() {
     .stdout_eq("running cluster: no defect found; no errors, no warnings; bootstrap: converges\n");
 
     assert!(file("q.json").starts_with("[\n"));
-    assert!(file("t.txt").starts_with("no errors"));
+    assert!(file("t.txt").starts_with("running cluster: no defect"));
     assert!(file("m=1.md").starts_with("<!-- fluxlint -->"));
 
     for (wrong, why) in [

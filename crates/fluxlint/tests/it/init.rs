@@ -440,7 +440,7 @@ fn a_guessed_root_is_named() {
 #[test]
 fn the_counts_add_up_to_those_of_check() {
     let dir = with_defect();
-    assert!(run_in(&dir, &["check"]).1.contains("\n2 errors"));
+    assert!(run_in(&dir, &["check"]).1.contains(": 1 defect; 2 errors"));
     let (_, printed, _) = run_in(&dir, &["init"]);
     assert!(
         printed.contains("in place of 1 error\n") && printed.contains(": 1 defect"),

@@ -77,7 +77,7 @@ fn subdirectories_and_other_repositories_are_not_reported() {
     for root_path in ["./fleet/clusters/prod", "./clusters/other"] {
         let repo = repository("", root_path, "./fleet/app");
         let (_, report, _) = run_in(&repo, &["check", "clusters/prod"]);
-        assert_contains(&report, "\n1 error; ");
+        assert_contains(&report, "; 1 error; ");
         assert!(!report.contains(root_path), "{report}");
     }
 }

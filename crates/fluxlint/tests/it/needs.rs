@@ -232,7 +232,7 @@ fn a_kind_that_git_does_not_manage_is_assumed() {
     let repo = cluster(&uses.concat());
     assert_finds(&repo, &[], &[]);
     let text = run(&repo, &["check"]);
-    assert!(text.contains("assumed to exist: 3 namespaces"), "{text}");
+    assert!(text.contains("Namespace  `blue`, `green`, `red`"), "{text}");
     assert!(text.contains("next: `fluxlint init`"), "{text}");
     assert!(text.contains("converges if 3 assumptions hold"), "{text}");
     assert_finds(&repo, &["--strict"], &["error FL-G004"; 3]);

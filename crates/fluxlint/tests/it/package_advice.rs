@@ -153,7 +153,7 @@ fn merged_findings_have_the_advice_for_packages() {
     let path = "packages/web/package.yaml";
     let reader = "image: 'web:1', envFrom: [{secretRef: {name: one}}, {secretRef: {name: two}}]";
     repo.write(path, repo.read(path).replace("image: 'web:1'", reader));
-    let report = run(&repo, "check cluster.yaml", true);
+    let report = run(&repo, "check cluster.yaml -v", true);
     assert_contains(&report, "add each to `resources`");
 }
 

@@ -307,3 +307,34 @@ fn the_table_does_not_show_a_name_that_comes_from_a_secret() {
         "{shard}"
     );
 }
+
+#[test]
+fn a_cluster_on_another_branch_is_not_called_broken() {
+    let root = |path: &str, branch: &str| {
+        ROOT.replace("./cluster", path)
+            .replace("  url:", &format!("  ref: {{branch: {branch}}}\n  url:"))
+    };
+    let repo = tree(&[("clusters/test/app.yaml", pod("a", "ports: none").as_str())]);
+    repo.write("clusters/test/root.yaml", root("./clusters/test", "trial"));
+    assert_answer(&check(&repo, &[]), "1 defect");
+
+    repo.write("clusters/prod/root.yaml", root("./clusters/prod", "main"));
+    repo.commit();
+    let (passes, text, _) = run_in(&repo, &["check"]);
+    assert!(!passes && !text.contains("broken now"), "{text}");
+    assert_answer(
+        &text,
+        "not known, because the clusters follow different branches",
+    );
+
+    for (shard, file) in [("1/2", "one"), ("2/2", "two")] {
+        check(&repo, &["--shard", shard, "--format", "json", "-o", file]);
+    }
+    assert_eq!(
+        run_in(&repo, &["merge", "one", "two", "--format", "text"]).1,
+        text
+    );
+
+    repo.write("clusters/prod/app.yaml", pod("b", "env: none"));
+    assert_answer(&check(&repo, &[]), "1 defect");
+}

@@ -19,6 +19,9 @@ pub enum Scope {
     Rebuild,
     /// An error about something that an empty cluster lacks, and that a running one may have.
     Unproven,
+    /// A defect of a cluster that follows another branch. It takes all entrypoints to see that, so
+    /// only a report assigns it.
+    OtherBranch,
     /// An error that holds whatever was created outside Git.
     Defect,
 }
@@ -39,7 +42,13 @@ fn of_member(finding: &Finding, member: &Member) -> Scope {
         return Scope::Other;
     }
     if finding.rebuild_only {
-        return Scope::Rebuild;
+        // Other warnings about an empty cluster are races, which end when Flux retries.
+        let stops = finding.severity == Severity::Error
+            || matches!(
+                properties.blocking,
+                Blocking::Cycle | Blocking::EmptyCluster
+            );
+        return if stops { Scope::Rebuild } else { Scope::Other };
     }
 
     if finding.severity < Severity::Error {

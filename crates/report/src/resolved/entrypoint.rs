@@ -39,6 +39,8 @@ pub(crate) struct Entrypoint {
     /// Whether a request has failed. A baseline or a suppression hides its finding, but does not
     /// make the content available.
     pub has_unfetched: bool,
+    /// Whether the root source follows `main` or `master`, if Git shows its branch.
+    pub follows_main: Option<bool>,
 }
 
 /// A component without its objects.
@@ -90,6 +92,19 @@ pub(crate) struct Assumption {
     pub location: Option<(String, u32)>,
 }
 
+/// Returns the branch that the source of the main root names.
+fn root_branch(rendered: &RenderedEntrypoint) -> Option<&str> {
+    let root = rendered.components.first()?;
+    let key = root.source.as_ref()?;
+    let source = root.objects().iter().find(|object| {
+        let identity = &object.identity;
+        identity.kind == key.kind
+            && identity.namespace == key.namespace
+            && identity.name == key.name
+    })?;
+    source.node.get("spec")?.get("ref")?.get("branch")?.as_str()
+}
+
 impl Entrypoint {
     pub fn new(
         rendered: &RenderedEntrypoint,
@@ -138,6 +153,7 @@ impl Entrypoint {
             externals: result.externals,
             unused_externals: unused.map(|it| notice(&it.what, it.span)).collect(),
             suppressed: result.left_out,
+            follows_main: root_branch(rendered).map(|it| matches!(it, "main" | "master")),
             has_unfetched: result.findings.iter().any(lint::internal::is_unfetched)
                 || unfetched(rendered).any(|it| it.error.cause != FetchCause::NotRequested),
         }

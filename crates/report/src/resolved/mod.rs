@@ -159,6 +159,15 @@ impl Report {
         self.entrypoints.iter().flat_map(|it| &it.findings)
     }
 
+    /// Whether an entrypoint follows a side branch while another follows the main one. One checkout
+    /// cannot be what both of them run.
+    pub(crate) fn follows_other_branch(&self, path: &str) -> bool {
+        let all = &self.entrypoints;
+        all.iter()
+            .any(|it| it.follows_main == Some(false) && it.path == path)
+            && all.iter().any(|it| it.follows_main == Some(true))
+    }
+
     /// Returns the number of findings that the baseline suppresses.
     pub(crate) fn suppressed(&self) -> usize {
         self.entrypoints.iter().map(|it| it.suppressed).sum()

@@ -213,13 +213,13 @@ fn the_values_of_an_unavailable_chart_define_a_class_but_do_not_by_using_it() {
 }
 
 #[test]
-fn what_git_leaves_to_others_is_one_line_until_a_change_adds_to_it() {
+fn what_git_leaves_to_others_is_one_table_until_a_change_adds_to_it() {
     let uses = ["red", "green", "blue"].map(|it| reader(&format!("{it}/web"), "secretRef", it));
     let repo = cluster(&uses.concat());
     assert_finds(&repo, &[], &[]);
     let report = run(&repo, &["check"]);
     assert!(
-        report.contains("assumed to exist: 3 namespaces, 3 objects"),
+        report.contains("`red`\n  Secret     `blue/blue`, `green/green`, `red/red`\n"),
         "{report}"
     );
     repo.commit();

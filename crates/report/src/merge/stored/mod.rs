@@ -88,6 +88,8 @@ struct Entrypoint {
     suppressed: u32,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     has_unfetched: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    follows_main: Option<bool>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

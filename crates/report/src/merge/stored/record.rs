@@ -121,6 +121,7 @@ impl Recorder<'_> {
             unused_externals: self.notices(&entrypoint.unused_externals),
             suppressed: saturated(entrypoint.suppressed),
             has_unfetched: entrypoint.has_unfetched,
+            follows_main: entrypoint.follows_main,
         }
     }
 

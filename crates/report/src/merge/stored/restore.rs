@@ -260,6 +260,7 @@ impl Positions {
             unused_externals: self.notices(&stored.unused_externals),
             suppressed: stored.suppressed as usize,
             has_unfetched: stored.has_unfetched,
+            follows_main: stored.follows_main,
         })
     }
 
