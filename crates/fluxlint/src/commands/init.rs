@@ -123,12 +123,12 @@ fn set_up(
     if args.ci.is_none() {
         files.steps.extend(automerge.map(renovate::ci_step));
     }
-    files.steps.extend(record_step(&plan.analysis));
     files.hide_from_flux(&project.with_config(&config)?, &plan.analysis, &options)?;
 
     // It may have appeared while the repository was rendered.
     refuse_existing(&path, args.force)?;
-    files.write(&outlook(&plan), Some(&commit_step(&plan)), quiet)
+    let remarks = outlook(&plan) + &record_step(&plan.analysis).unwrap_or_default();
+    files.write(&remarks, Some(&commit_step(&plan)), quiet)
 }
 
 /// Prints the workflow and the hooks.
@@ -525,7 +525,7 @@ fn record_step(analysis: &Analysis) -> Option<String> {
         _ => format!(" {}", report::clean(&first.entrypoint)),
     };
     Some(format!(
-        "if you can reach the cluster, run `fluxlint externals{argument}` to record what it has outside Git"
+        "next: if you can reach the cluster, run `fluxlint externals{argument}` to record what it has outside Git\n"
     ))
 }
 

@@ -171,10 +171,10 @@ fn a_finding_that_an_edit_of_the_record_hides_is_listed() {
     for settings in [edited, deleted] {
         let text = widget("v1", "«size|colour»") + &settings;
         let outcome = plain_review(&text);
-        assert_ne!(
-            outcome.says("spec.colour").says(PATH).verdict,
-            Verdict::Safe
-        );
+        outcome
+            .says("silences 1 new error")
+            .says("spec.colour")
+            .says(PATH);
         assert!(review(&text, automerge()).fails);
     }
 }

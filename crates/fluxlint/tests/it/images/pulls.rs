@@ -215,3 +215,22 @@ fn a_new_version_with_the_old_digest_is_a_warning() {
         );
     }
 }
+
+#[test]
+fn images_are_verified_for_the_recorded_platforms() {
+    let server = serve(respond);
+    let client = change(&server, &shop("1.0.0"), &shop("1.0.0"));
+    let repository = &client.repository;
+    repository.write(".fluxlint.yaml", "images: {verify: ['*']}");
+
+    for (platforms, code, expected) in [
+        ("linux/amd64, windows/amd64", 0, "no warnings"),
+        ("linux/amd64, linux/arm64", 0, "warning[FL-X004]"),
+        ("linux/arm64", 1, "run `fluxlint externals cluster`"),
+    ] {
+        let record =
+            format!("version: 1\nentrypoint: cluster\nplatforms: [{platforms}]\ncrds: 0\n");
+        repository.write(".fluxlint/externals/cluster.lock", record);
+        client.expect(&["check"], code, expected);
+    }
+}
