@@ -8,6 +8,7 @@ use model::RenderedEntrypoint;
 use crate::inventory::Inventory;
 use crate::ownership::Ownership;
 use crate::scope::Scope;
+use crate::withhold::RenderedSecrets;
 use crate::{identity, select};
 
 /// Each round can reveal a root or a value, which can reveal more in the next one.
@@ -59,6 +60,7 @@ pub fn collect(
     let (index, doubt) = identity::find(project, snapshot.entrypoints(), source.read(&roots)?)?;
     let entrypoint = snapshot.entrypoints()[index].entrypoint.clone();
 
+    let mut secrets = RenderedSecrets::default();
     let mut previous = String::new();
     for _ in 0..MAX_ROUNDS {
         let graph = snapshot
@@ -71,11 +73,15 @@ pub fn collect(
         let scope = Scope::of(linked);
         let inventory = source.read(&scope)?;
 
-        let record = select::record(&Ownership {
+        let cluster = Ownership {
             linked,
             scope: &scope,
             inventory,
-        });
+        };
+        let mut record = select::record(&cluster, &snapshot);
+        secrets.add(&scope);
+        secrets.remove_from(&mut record);
+
         let text = record.to_string();
         if text == previous {
             let silent = inventory.silent_apis.iter();

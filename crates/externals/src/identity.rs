@@ -186,11 +186,9 @@ fn path_of(kustomization: &Item) -> &str {
 }
 
 fn url_of<'a>(kustomization: &Item, inventory: &'a Inventory) -> Option<&'a str> {
-    let reference = |field: &str| kustomization.field(&["spec", "sourceRef", field]);
-    let kind = format!("{}.source.toolkit.fluxcd.io", reference("kind")?);
-    let namespace = reference("namespace").unwrap_or(&kustomization.namespace);
+    let source = kustomization.source()?;
     inventory
-        .get(&kind, namespace, reference("name")?)?
+        .get(&source.kind, &source.namespace, &source.name)?
         .field(&["spec", "url"])
 }
 

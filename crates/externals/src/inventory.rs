@@ -10,8 +10,9 @@ use crate::item::Item;
 pub const CRD: &str = "CustomResourceDefinition.apiextensions.k8s.io";
 pub const KUSTOMIZATION: &str = "Kustomization.kustomize.toolkit.fluxcd.io";
 pub const HELM_RELEASE: &str = "HelmRelease.helm.toolkit.fluxcd.io";
+pub const RESOURCE_SET: &str = "ResourceSet.fluxcd.controlplane.io";
 
-/// The kinds whose manifests are recorded if they were applied by hand.
+/// The kinds whose manifests are recorded if they were applied by hand. Sources follow their users.
 pub const ROOT_KINDS: [&str; 5] = [
     KUSTOMIZATION,
     "GitRepository.source.toolkit.fluxcd.io",

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use config::internal::record::{Root, qualified_kind};
 use serde_json::Value;
 
-use crate::inventory::{HELM_RELEASE, KUSTOMIZATION, ROOT_KINDS};
+use crate::inventory::{HELM_RELEASE, KUSTOMIZATION, RESOURCE_SET, ROOT_KINDS};
 use crate::sanitize;
 
 /// The types of Secrets that come and go, and that no manifest refers to.
@@ -20,7 +20,7 @@ const APPLIERS: [(&str, &str, &str); 3] = [
         "kustomize-controller",
     ),
     (
-        "ResourceSet.fluxcd.controlplane.io",
+        RESOURCE_SET,
         "resourceset.fluxcd.controlplane.io",
         "flux-operator",
     ),
@@ -102,6 +102,15 @@ impl Item {
             ..Item::default()
         };
 
+        // The Flux Operator labels the installation and its sync, instead of setting an owner.
+        if let Some(name) = labels["fluxcd.controlplane.io/name"].as_str() {
+            item.owners.push(Id::new(
+                "FluxInstance.fluxcd.controlplane.io",
+                namespace,
+                name,
+            ));
+        }
+
         if matches!(kind, "Secret" | "ConfigMap") {
             let maps = ["data", "binaryData", "stringData"].map(|field| object[field].as_object());
             item.keys = Some(
@@ -135,6 +144,14 @@ impl Item {
 
     pub fn id(&self, kind: &str) -> Id {
         Id::new(kind, &self.namespace, &self.name)
+    }
+
+    /// Returns the source of a Kustomization.
+    pub fn source(&self) -> Option<Id> {
+        let reference = |field: &str| self.field(&["spec", "sourceRef", field]);
+        let kind = qualified_kind("source.toolkit.fluxcd.io", reference("kind")?);
+        let namespace = reference("namespace").unwrap_or(&self.namespace);
+        Some(Id::new(&kind, namespace, reference("name")?))
     }
 
     /// Returns a string in the manifest of a Kustomization or source.

@@ -17,6 +17,7 @@ mod ownership;
 mod sanitize;
 mod scope;
 mod select;
+mod withhold;
 
 /// Items for the command line. They can change in any release.
 #[doc(hidden)]

@@ -10,7 +10,7 @@ use engine::Error;
 use serde_json::Value;
 
 use crate::collect::Source;
-use crate::inventory::{Api, CRD, HELM_RELEASE, Inventory, ROOT_KINDS, split_kind};
+use crate::inventory::{Api, CRD, HELM_RELEASE, Inventory, RESOURCE_SET, ROOT_KINDS, split_kind};
 use crate::item::{Id, Item, TRANSIENT_SECRETS, array, text};
 use crate::sanitize;
 use crate::scope::Scope;
@@ -65,7 +65,9 @@ impl Live {
             self.discover()?;
         }
 
-        let always = ROOT_KINDS.into_iter().chain([HELM_RELEASE, CRD, "Node"]);
+        let always = ROOT_KINDS
+            .into_iter()
+            .chain([HELM_RELEASE, RESOURCE_SET, CRD, "Node"]);
         for kind in always.chain(scope.kinds.iter().map(String::as_str)) {
             // One list is faster than one for each namespace, but no Secret is read without need.
             if kind != "Secret" {

@@ -64,9 +64,24 @@ impl<'a> Ownership<'a> {
     fn applies(&self, applier: &Applier, kind: &str, item: &Item) -> bool {
         let id = &applier.id;
         let is_likely = applier.has_written.unwrap_or(item.owners.is_empty());
+        let component = self.component(id);
         let Some(live) = self.inventory.get(&id.kind, &id.namespace, &id.name) else {
-            return is_likely && !self.inventory.is_complete(&id.kind, &id.namespace);
+            let may_be_in_git = component.is_some()
+                || !self
+                    .linked
+                    .world
+                    .components
+                    .iter()
+                    .all(Component::is_rendered);
+            return is_likely
+                && may_be_in_git
+                && !self.inventory.is_complete(&id.kind, &id.namespace);
         };
+
+        // Nothing renders a release that was applied by hand, so its objects are outside Git.
+        if component.is_none() && live.appliers.is_empty() {
+            return false;
+        }
 
         if let Some(applied) = &live.applied {
             let (kind, group) = split_kind(kind);
@@ -74,27 +89,19 @@ impl<'a> Ownership<'a> {
             return applied.contains(&format!("{}_{name}_{group}_{kind}", item.namespace));
         }
 
-        if id.kind != HELM_RELEASE {
-            return is_likely;
-        }
-
-        // Nothing renders a release that was applied by hand, so its objects are outside Git.
-        let is_by_hand = live.appliers.is_empty() && !self.scope.objects.contains_key(id);
-        let is_left_over = !item.is_pruned_by_helm && self.is_rendered(id);
-        is_likely && !is_by_hand && !is_left_over
+        let is_left_over = id.kind == HELM_RELEASE
+            && !item.is_pruned_by_helm
+            && component.is_some_and(Component::is_rendered);
+        is_likely && !is_left_over
     }
 
-    fn is_rendered(&self, release: &Id) -> bool {
+    fn component(&self, id: &Id) -> Option<&'a Component> {
         let key = ComponentKey {
-            kind: ComponentKind::HelmRelease,
-            namespace: release.namespace.as_str().into(),
-            name: release.name.as_str().into(),
+            kind: ComponentKind::from_name(split_kind(&id.kind).0)?,
+            namespace: id.namespace.as_str().into(),
+            name: id.name.as_str().into(),
         };
-        let component = self
-            .linked
-            .find("", &key)
-            .and_then(|index| self.linked.component(index));
-        component.is_some_and(Component::is_rendered)
+        self.linked.component(self.linked.find("", &key)?)
     }
 
     fn owner_in_git(&self, item: &Item) -> Option<&'a Object> {

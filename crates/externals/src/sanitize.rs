@@ -6,7 +6,7 @@ use config::internal::record::Root;
 use kubeapi::internal::redact::credentials;
 use serde_json::{Map, Value, json};
 
-use crate::item::array;
+use crate::item::{array, text};
 
 /// The fields of a Kustomization that can hold arbitrary values.
 const FREE_FORM: [&str; 4] = [
@@ -83,8 +83,12 @@ pub fn root(object: &Value, with_values: bool) -> Option<Root> {
 /// Whether patches may set a Secret's value. A target can select a Secret without naming its kind.
 fn may_hold_secret(value: &Value) -> bool {
     let json = value.to_string();
-    let is_untyped =
-        |patch: &Value| patch["target"].is_object() && patch["target"]["kind"].is_null();
+    let is_untyped = |patch: &Value| {
+        // The kind of a target is a regular expression.
+        let kind = text(&patch["target"]["kind"]);
+        patch["target"].is_object() && (kind.is_empty() || !kind.chars().all(char::is_alphanumeric))
+    };
+
     json.split(|c: char| !c.is_ascii_alphanumeric())
         .any(|word| word == "Secret")
         || array(value).iter().any(is_untyped)
@@ -95,8 +99,12 @@ fn may_hold_secret(value: &Value) -> bool {
 pub fn without_credentials(url: &str) -> String {
     let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + 3));
 
-    // A password may contain an unescaped `/`, so the user ends at the last `@` before the query.
-    let rest = rest.split(['?', '#']).next().unwrap_or_default();
+    // A password may have an unescaped `#`, and a token an `@`, so either side may be secret.
+    let (rest, query) = rest.split_once(['?', '#']).unwrap_or((rest, ""));
+    if query.contains('@') {
+        return format!("{scheme}withheld.invalid");
+    }
+
     match rest.rsplit_once('@') {
         Some((user, address)) if scheme != "ssh://" || user.contains(':') => {
             format!("{scheme}{address}")

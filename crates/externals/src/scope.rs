@@ -16,6 +16,8 @@ const BASIC_KINDS: [&str; 3] = ["Namespace", "Secret", "ConfigMap"];
 pub struct Scope<'a> {
     /// The kinds that references name.
     pub kinds: BTreeSet<String>,
+    /// The objects that references name.
+    pub targets: BTreeSet<Id>,
     /// The namespaces of objects and of the targets of references.
     pub namespaces: BTreeSet<String>,
     /// The custom kinds that Git uses without containing their CRD.
@@ -72,7 +74,9 @@ impl<'a> Scope<'a> {
                     namespace,
                     name,
                 } => {
-                    scope.kinds.insert(qualified_kind(group, kind));
+                    let target = Id::new(&qualified_kind(group, kind), namespace, name);
+                    scope.kinds.insert(target.kind.clone());
+                    scope.targets.insert(target);
                     scope.add_namespace(namespace);
                     if kind == "ConfigMap"
                         && matches!(import.cause, Cause::Substitute | Cause::Values)

@@ -3,16 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use config::Spanned;
-use config::internal::record::{
-    Crd, Listing, Object, Producer, Record, fingerprint, qualified_name,
-};
+use config::internal::record::{Crd, Listing, Object, Producer, Record, qualified_name};
+use engine::Snapshot;
 
 use crate::inventory::{CRD, Inventory, KUSTOMIZATION, ROOT_KINDS, split_kind};
 use crate::item::Id;
 use crate::ownership::{Origin, Ownership};
 use crate::scope::Scope;
+use crate::withhold::fingerprint;
 
-pub fn record(cluster: &Ownership<'_>) -> Record {
+pub fn record(cluster: &Ownership<'_>, snapshot: &Snapshot) -> Record {
     let Ownership {
         linked,
         scope,
@@ -32,17 +32,21 @@ pub fn record(cluster: &Ownership<'_>) -> Record {
         ..Record::default()
     };
 
-    for kind in &scope.kinds {
-        let listing = listing(cluster, kind);
+    for kind in scope.kinds.iter().map(String::as_str).chain(ROOT_KINDS) {
+        let listing = listing(cluster, kind, snapshot);
         if listing != Listing::default() {
-            record.kinds.insert(kind.clone(), listing);
+            record.kinds.insert(kind.into(), listing);
         }
     }
 
+    // The path of a URL can be private, or even a token, so an unused source has only its name.
+    let mut used = scope.targets.clone();
     for kind in ROOT_KINDS {
         for item in inventory.items(kind) {
-            if matches!(cluster.origin(kind, item), Origin::Outside) {
+            let is_needed = kind == KUSTOMIZATION || used.contains(&item.id(kind));
+            if is_needed && matches!(cluster.origin(kind, item), Origin::Outside) {
                 record.roots.extend(item.root.as_deref().cloned());
+                used.extend(item.source());
             }
         }
     }
@@ -56,7 +60,7 @@ pub fn record(cluster: &Ownership<'_>) -> Record {
     record
 }
 
-fn listing(cluster: &Ownership<'_>, kind: &str) -> Listing {
+fn listing(cluster: &Ownership<'_>, kind: &str, snapshot: &Snapshot) -> Listing {
     let Ownership {
         scope, inventory, ..
     } = cluster;
@@ -74,7 +78,7 @@ fn listing(cluster: &Ownership<'_>, kind: &str) -> Listing {
                 kind: object.identity.kind.to_string(),
                 namespace: object.identity.namespace.to_string(),
                 name: object.identity.name.to_string(),
-                fingerprint: fingerprint(&object.node),
+                fingerprint: fingerprint(&object.node, snapshot),
             }),
         };
 

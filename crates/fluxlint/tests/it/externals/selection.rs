@@ -20,12 +20,11 @@ fn records_names_keys_schemas_and_roots() {
         record.lookup("", "Secret", "blue", "token"),
         Lookup::Unknown
     );
-    assert_eq!(record.roots.len(), 2);
+    assert_eq!(record.roots.len(), 1);
     assert_eq!(record.serves("example.org/v1", "Widget"), Some(true));
 
     assert_has(&text, r#"shop/db: {keys: ["1.10", "null", password]}"#);
     assert_has(&text, "platforms: [linux/arm64]");
-    assert_has(&text, "url: https://git.example.org/other.git\n");
     assert_has(&text, "variables: [REGION]");
     assert_has(&text, r#""description":{"type":"string"}"#);
     assert!(
@@ -51,6 +50,7 @@ fn one_run_follows_a_root_and_its_values() {
 fn patches_that_may_set_a_secret_are_never_recorded() {
     for patch in [
         "{patch: '{kind: Secret, metadata: {name: a}, stringData: {a: PLANTED}}'}",
+        "{target: {kind: '.*'}, patch: '[{op: add, path: /data/a, value: ENCODED}]'}",
         "{target: {name: a}, patch: '[{op: add, path: /data/a, value: ENCODED}]'}",
     ] {
         let (repo, mut objects) = (repository(), objects());
@@ -192,4 +192,103 @@ fn flux_does_not_apply_a_record_below_its_path() {
         "widgets.example.org",
     );
     assert_eq!(run(&repo, &["render"], "", 0), before);
+}
+
+#[test]
+fn a_source_has_its_url_only_if_it_is_used_and_never_with_credentials() {
+    let (repo, export) = (repository(), list(&objects()));
+    import(&repo, &export.replace("other.git", PLANTED), &[], 0);
+    assert_has(&repo.read(RECORD), "flux-system/other: {}");
+
+    let user = ROOT.split("---").next().unwrap();
+    repo.write(
+        "cluster/other.yaml",
+        user.replace("name: flux-system", "name: other")
+            .replace("./cluster", "./deploy"),
+    );
+    import(&repo, &export, &[], 0);
+    assert_has(
+        &repo.read(RECORD),
+        "url: https://git.example.org/other.git\n",
+    );
+
+    for (plain, awkward) in [("@git.", "#1@git."), ("@git.", "/1@git."), ("?x=", "?x=a@")] {
+        import(&repo, &export.replace(plain, awkward), &[], 0);
+    }
+}
+
+#[test]
+fn a_value_that_a_build_puts_into_a_secret_is_withheld() {
+    let repo = repository();
+    repo.write(
+        "extra/secret.yaml",
+        "{apiVersion: v1, kind: Secret, metadata: {name: a, namespace: shop}, stringData: {a: 'x=${REGION}'}}",
+    );
+    import(
+        &repo,
+        &list(&objects()).replace("north", PLANTED),
+        &["--values"],
+        0,
+    );
+    assert_has(&repo.read(RECORD), "variables: [REGION]");
+    assert_has(&repo.read(RECORD), "TEAM: blue");
+}
+
+#[test]
+fn a_fingerprint_does_not_depend_on_a_secret_value() {
+    let (repo, mut objects) = (repository(), objects());
+    objects.push(value(
+        "{apiVersion: v1, kind: Secret, metadata: {name: owned, namespace: shop, \
+         ownerReferences: [{apiVersion: example.org/v1, kind: Widget, name: owner}]}}",
+    ));
+    let extra = objects
+        .iter_mut()
+        .find(|it| it["metadata"]["name"] == "extra");
+    extra.unwrap()["spec"]["postBuild"] = value("substituteFrom: [{kind: Secret, name: vars}]");
+    repo.write(
+        "extra/map.yaml",
+        "{apiVersion: example.org/v1, kind: Widget, metadata: {name: owner, namespace: shop}, spec: {description: '${PW}'}}",
+    );
+
+    let [first, second] = ["q8Zr4mW1x7Lp", "k2Vn9tB5c3Hd"].map(|password| {
+        let metadata = json!({"name": "vars", "namespace": "flux-system"});
+        let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"PW": password}});
+        repo.write("cluster/vars.yaml", secret.to_string());
+        import(&repo, &list(&objects), &[], 0);
+        repo.read(RECORD)
+    });
+    assert_has(&first, "name: owner, fingerprint");
+    assert_eq!(first, second);
+}
+
+#[test]
+fn what_a_flux_object_outside_git_applies_is_outside_too() {
+    for prefix in [
+        "helm.toolkit.fluxcd.io",
+        "resourceset.fluxcd.controlplane.io",
+    ] {
+        let (repo, mut objects) = (repository(), objects());
+        let secret = objects.iter_mut().find(|it| it["metadata"]["name"] == "db");
+        secret.unwrap()["metadata"]["labels"] = value(&format!(
+            "{{{prefix}/name: boot, {prefix}/namespace: shop}}"
+        ));
+        import(&repo, &list(&objects), &[], 0);
+        assert_eq!(names(&record(&repo), "Secret"), ["shop/db"]);
+    }
+}
+
+#[test]
+fn the_sync_of_a_flux_instance_in_git_is_not_applied_by_hand() {
+    let instance = "{apiVersion: fluxcd.controlplane.io/v1, kind: FluxInstance, \
+        metadata: {name: flux, namespace: flux-system}, spec: {distribution: {version: 2.x, registry: example.org}, \
+        sync: {kind: GitRepository, url: 'https://git.example.org/fleet.git', ref: refs/heads/main, path: cluster}}}";
+    let repo = tree(&[("cluster/flux.yaml", instance)]);
+    let sync = &mut objects()[..2];
+    for object in sync.iter_mut() {
+        object["metadata"]["labels"] = json!({"fluxcd.controlplane.io/name": "flux"});
+    }
+
+    import(&repo, &list(sync), &[], 0);
+    assert_eq!(record(&repo).roots, []);
+    run(&repo, &["check"], "", 0);
 }
