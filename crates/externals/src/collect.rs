@@ -29,9 +29,36 @@ pub struct Collected {
     /// The content.
     pub record: Record,
     /// The kinds that could not be listed, with the namespaces if some could.
-    pub unread: Vec<String>,
+    pub unread: Vec<select::Unread>,
     /// Other reasons for doubt. They are redacted.
     pub warnings: Vec<String>,
+}
+
+impl Collected {
+    /// Checks that replacing the text of an earlier record loses nothing by accident.
+    ///
+    /// # Errors
+    ///
+    /// Fails if that has values or lists which were not read this time. A damaged one passes.
+    pub fn may_replace(&self, old: &str) -> Result<(), Error> {
+        let name = record::path_of(&self.record.entrypoint);
+        let Ok(old) = Record::parse(&name, old, &yaml::SourceMap::new()) else {
+            return Ok(());
+        };
+
+        if old.with_values && !self.record.with_values {
+            return Err(Error::new(format!("{name} was written with --values"))
+                .help("pass --values, or delete the file to record no values"));
+        }
+        match self.unread.iter().find(|unread| unread.is_in(&old)) {
+            Some(lost) => Err(
+                Error::new(format!("{name} lists {lost}, which was not read")).help(
+                    "add the permission or export the kind, or delete the file to record less",
+                ),
+            ),
+            None => Ok(()),
+        }
+    }
 }
 
 /// Makes the record of the entrypoint that a cluster syncs, among those that `options` selects.

@@ -9,8 +9,16 @@ use model::Object;
 use crate::inventory::CRD;
 use crate::item::Id;
 
-/// The kinds that are recorded even before Git refers to them.
-const BASIC_KINDS: [&str; 3] = ["Namespace", "Secret", "ConfigMap"];
+/// The kinds that are recorded even before Git refers to them. The graph has a reference to a
+/// class only if Flux waits for its user.
+const BASIC_KINDS: [&str; 6] = [
+    "Namespace",
+    "Secret",
+    "ConfigMap",
+    "PriorityClass.scheduling.k8s.io",
+    "RuntimeClass.node.k8s.io",
+    "StorageClass.storage.k8s.io",
+];
 
 #[derive(Default)]
 pub struct Scope<'a> {

@@ -1,6 +1,7 @@
 //! Selects from an inventory what belongs in the record, and names what is missing from it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use config::Spanned;
 use config::internal::record::{Crd, Listing, Object, Producer, Record, qualified_name};
@@ -161,8 +162,42 @@ fn flux_version(inventory: &Inventory) -> Option<String> {
     })
 }
 
-/// Describes each list that the record needs and the inventory lacks.
-pub fn unread(scope: &Scope<'_>, inventory: &Inventory) -> Vec<String> {
+/// A kind that the record needs, and that could not be listed.
+pub struct Unread {
+    /// The qualified kind.
+    pub kind: String,
+    /// The namespaces that are missing, or `None` for all.
+    pub namespaces: Option<Vec<String>>,
+}
+
+impl Unread {
+    /// Whether an earlier record has any of what is missing.
+    pub fn is_in(&self, record: &Record) -> bool {
+        let mut listed = record
+            .kinds
+            .get(&self.kind)
+            .into_iter()
+            .flat_map(|kind| &kind.listed);
+        listed.any(|name| {
+            self.namespaces
+                .as_ref()
+                .is_none_or(|missing| missing.contains(name))
+        }) || (self.kind == CRD && !record.crds.is_empty())
+            || (self.kind == "Node" && !record.platforms.is_empty())
+    }
+}
+
+impl fmt::Display for Unread {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.namespaces {
+            Some(names) => write!(f, "{} in {}", self.kind, names.join(", ")),
+            None => f.write_str(&self.kind),
+        }
+    }
+}
+
+/// Returns the lists that the record needs and the inventory lacks.
+pub fn unread(scope: &Scope<'_>, inventory: &Inventory) -> Vec<Unread> {
     let mut kinds: BTreeSet<&str> = scope.kinds.iter().map(String::as_str).collect();
     kinds.extend(["Node", CRD, KUSTOMIZATION]);
 
@@ -171,10 +206,11 @@ pub fn unread(scope: &Scope<'_>, inventory: &Inventory) -> Vec<String> {
         let (read, missing): (Vec<_>, Vec<_>) = namespaces(scope, inventory, kind)
             .into_iter()
             .partition(|namespace| inventory.is_complete(kind, namespace));
-        if read.is_empty() {
-            unread.push(kind.to_owned());
-        } else if !missing.is_empty() {
-            unread.push(format!("{kind} in {}", missing.join(", ")));
+        if !missing.is_empty() {
+            unread.push(Unread {
+                kind: kind.into(),
+                namespaces: (!read.is_empty()).then_some(missing),
+            });
         }
     }
     unread

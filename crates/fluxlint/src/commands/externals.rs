@@ -31,11 +31,7 @@ pub fn run(args: &ExternalsArgs, quiet: bool) -> Result<Outcome, Error> {
     let path = project.resolve(&name);
     engine::internal::confine(&project, &path)?;
     let (old, new) = (read_old(&path)?, collected.record.to_string());
-    if !args.values && old.contains("\nwithValues: true\n") {
-        output::eprint(
-            "warning: the previous record was written with --values; pass it again to keep the values",
-        );
-    }
+    collected.may_replace(&old)?;
 
     let status = if old == new {
         format!("{name} is up to date")
@@ -106,7 +102,7 @@ fn print_warnings(args: &ExternalsArgs, collected: &Collected) {
         } else {
             "the export does not list"
         };
-        let kinds = collected.unread.join("\n  ");
+        let kinds = Vec::from_iter(collected.unread.iter().map(ToString::to_string)).join("\n  ");
         output::eprint(&format!(
             "warning: {cause} these kinds, so they stay unknown:\n  {kinds}"
         ));

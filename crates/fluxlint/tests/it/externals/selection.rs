@@ -42,7 +42,7 @@ fn one_run_follows_a_root_and_its_values() {
     import(&repo, &export, &["--values", "--check"], 0);
 
     // The old record must not widen the scope of the new one.
-    assert_has(&import(&repo, &export, &[], 0), "written with --values");
+    import(&repo, &export.replace("TEAM", "CREW"), &["--values"], 0);
     assert_eq!(names(&record(&repo), "Secret"), ["shop/db"]);
 }
 
@@ -291,4 +291,22 @@ fn the_sync_of_a_flux_instance_in_git_is_not_applied_by_hand() {
     import(&repo, &list(sync), &[], 0);
     assert_eq!(record(&repo).roots, []);
     run(&repo, &["check"], "", 0);
+}
+
+#[test]
+fn a_run_that_reads_less_keeps_the_record() {
+    let (repo, mut objects) = (repository(), objects());
+    objects.push(value(
+        "{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: high}}",
+    ));
+    import(&repo, &list(&objects), &["--values"], 0);
+    let text = repo.read(RECORD);
+
+    assert_has(&import(&repo, &list(&objects), &[], 2), "pass --values");
+    objects.pop();
+    assert_has(
+        &import(&repo, &list(&objects), &["--values"], 2),
+        "lists PriorityClass",
+    );
+    assert_eq!(repo.read(RECORD), text);
 }
