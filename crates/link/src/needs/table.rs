@@ -447,12 +447,17 @@ impl Linked<'_> {
             && matches!(gap, Gap::Unexplained | Gap::Unmanaged)
             && self.is_crd_of_unknown_installer(case.need);
 
+        // A further user is harmless only if the resource may exist after all.
+        let is_error = is_error_if_proven && doubt.is_none() && !was_tolerated;
+        let is_absent_from_record = self.is_absent_from_record(case.need, &case.in_base);
+        let may_exist = !(is_error && is_absent_from_record);
+
         Missing {
-            is_error: is_error_if_proven && doubt.is_none() && !was_tolerated,
+            is_error,
             is_assumed,
-            is_existing: matches!(case.in_base, InBase::Missing(_)),
+            is_existing: may_exist && matches!(case.in_base, InBase::Missing(_)),
             is_live: matches!(case.in_base, InBase::Kept),
-            is_absent_from_record: self.is_absent_from_record(case.need, &case.in_base),
+            is_absent_from_record,
             doubt,
             gap,
         }

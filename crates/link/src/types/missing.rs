@@ -85,7 +85,8 @@ pub struct Missing {
     pub doubt: Option<Doubt>,
     /// Whether it evidently comes from outside Git, so that it does not deserve a warning.
     pub is_assumed: bool,
-    /// Whether the base revision needs it too, and does not provide it either.
+    /// Whether the base revision needs it too, and does not provide it either. If the record proves
+    /// the absence, each user is compared with the base instead.
     pub is_existing: bool,
     /// Whether the base revision leaves it in the running cluster.
     pub is_live: bool,

@@ -166,6 +166,21 @@ fn any_unavailable_chart_may_have_applied_a_crd() {
 }
 
 #[test]
+fn a_further_user_of_an_absent_object_is_new() {
+    let repo = cluster(&reader("flux-system/web", "secretRef", "login"));
+    record_secrets(&repo, SITE);
+    repo.commit();
+    repo.write("shop/more.yaml", core("ConfigMap", "default/other"));
+    assert_finds(&repo, BASE, &["error FL-R001 existing"]);
+
+    repo.write(
+        "shop/more.yaml",
+        reader("flux-system/mail", "secretRef", "login"),
+    );
+    assert_eq!(verdict(&repo), "unsafe");
+}
+
+#[test]
 fn derived_keys_hold_while_their_producer_is_unchanged() {
     let spec = "spec: {target: {name: site}, dataFrom: [{extract: {key: one}}]}";
     for (api, kind, fingerprint) in [
