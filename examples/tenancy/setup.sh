@@ -47,4 +47,7 @@ create platform fleet
 git switch --quiet --create promote
 replace clusters/production/archive.yaml v1.0.0 v1.1.0
 commit "Promote the charts to v1.1.0"
+git switch --quiet --create define-zone main
+echo "      zone: north-1" >>clusters/production/shop.yaml
+commit "Define the zone"
 git switch --quiet main

@@ -1,0 +1,1 @@
+fluxVersion: "2.9"
