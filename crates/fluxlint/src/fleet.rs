@@ -100,6 +100,18 @@ impl Opener<'_> {
             return Err(Error::new("the fleet is the repository under review").help(HELP));
         }
 
+        // A nested clone is not among the tenant's files, but a plain copy would be.
+        if let (Ok(fleet), Ok(root)) = (directory.canonicalize(), tenant.resolve("").canonicalize())
+            && let Some(inside) = fleet.strip_prefix(root).ok().and_then(|it| it.to_str())
+            && !inside.is_empty()
+            && tenant.tree().list(inside).is_ok_and(|it| !it.is_empty())
+        {
+            return Err(Error::new(format!(
+                "the fleet `{inside}` is a part of the repository under review"
+            ))
+            .help("clone it with Git, move it elsewhere, or add it to .gitignore"));
+        }
+
         let mut options = project::open_options(self.repo);
         options.root = Some(directory.clone());
         options.revision = None;

@@ -43,6 +43,17 @@ fn add_references(reviewed: &Reviewed<'_>, account: &mut Account) {
         let is_touched = read.any(|path| account.changed.binary_search(&path).is_ok());
         let cluster = account.cluster(new.entrypoint);
 
+        let mut inputs = new
+            .component
+            .variable_sources()
+            .iter()
+            .chain(new.component.value_sources());
+        if is_touched && inputs.any(|it| it.reference.kind == "Secret") {
+            cluster
+                .notices
+                .push("values from the fleet's Secrets were not read or checked".into());
+        }
+
         for used in new.files.tenant.iter().filter(|it| !it.follows_target) {
             let (name, revision) = (describe(used), short_revision(&used.reference));
             if earlier.is_some_and(|it| !it.files.tenant.contains(used)) {
@@ -54,7 +65,7 @@ fn add_references(reviewed: &Reviewed<'_>, account: &mut Account) {
                     .push(Gap::new(Weight::NotVerified, key, reason));
             } else if is_touched {
                 cluster.notices.push(format!(
-                    "{name} is at `{revision}`, so the review shows what happens when this is promoted; earlier commits that are promoted with it were not compared"
+                    "where {name} is at `{revision}`, the review shows what happens when this is promoted; earlier commits that are promoted with it were not compared"
                 ));
             }
         }
@@ -85,7 +96,7 @@ fn add_unread(reviewed: &Reviewed<'_>, account: &mut Account) -> Result<(), Erro
         .filter_map(|it| tenant_path(it))
         .collect();
 
-    let reason = "none of its sources was found to do so, and the change there was not checked";
+    let reason = "no rendered source reads this part of the change";
     let mut gap = Gap::new(Weight::NotVerified, "the fleet", reason).with_help(
         "if a source is built from these files, name it with `--fleet-source SOURCE=DIR`",
     );

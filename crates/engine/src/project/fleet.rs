@@ -132,8 +132,9 @@ impl Fleet {
                 "nothing in the fleet {fleet} reads this repository through `{source}`"
             ))
         } else if readers(snapshot).next().is_none() {
-            Error::new(format!("no source of the fleet {fleet} is this repository"))
-                .because("none has the URL of its Git remotes, or one of its charts or artifacts")
+            Error::new(format!("no source of the fleet {fleet} is this repository")).because(
+                "none matches its Git remotes and its branch, or one of its charts or artifacts",
+            )
         } else {
             return Ok(());
         };
@@ -238,8 +239,8 @@ fn candidates(snapshot: &Snapshot) -> BTreeSet<String> {
                     namespace,
                     name,
                 } = key;
-                let url = flux::storable_url(&address.url);
-                candidates.insert(format!("{kind}/{namespace}/{name} ({url})"));
+                let target = format!("{} {}", flux::storable_url(&address.url), address.reference);
+                candidates.insert(format!("{kind}/{namespace}/{name} ({})", target.trim_end()));
             }
         }
     }

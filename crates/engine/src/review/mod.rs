@@ -1,5 +1,6 @@
 //! Relates the results of a comparison to the lines and files that the change touches.
 
+mod chart_lines;
 mod edited_values;
 mod edits;
 pub(crate) mod generators;

@@ -73,6 +73,7 @@ pub(crate) fn place_findings(comparison: &Comparison, results: &mut [EntrypointR
                 Some(id) => causes.of_removal(id),
                 None => causes.of_finding(finding),
             };
+            let line = line.or_else(|| super::chart_lines::cause(comparison, compared, finding));
             if let Some(line) = line.or_else(|| *only_line)
                 && let Some(span) = *spans.entry(line).or_insert_with(|| quote(line))
             {

@@ -65,7 +65,10 @@ impl SourceTable<'_> {
         if let Some(path) = self.tenant_chart(cluster, key, "")
             && let Some(location) = self.in_tenant(path)
         {
-            return chart(location);
+            return ResolvedChart::Chart(Box::new(ChartRequest {
+                metadata: BuildMetadata::Unpublished,
+                ..default_request(location)
+            }));
         }
 
         if let Some(index) = self.workspace.override_index(key) {
@@ -185,6 +188,7 @@ impl SourceTable<'_> {
                 *file = vfs::join(path, file).unwrap_or_else(|_| file.clone());
             }
         }
+        let is_unpublished = is_packaged && matches!(location, ChartLocation::Files { .. });
         let by_revision = !is_packaged
             && spec.str_at(&["reconcileStrategy"]) == Some("Revision")
             && matches!(location, ChartLocation::Files { .. });
@@ -203,7 +207,9 @@ impl SourceTable<'_> {
             values_files,
             ignore_missing: spec.get("ignoreMissingValuesFiles").and_then(Node::as_bool)
                 == Some(true),
-            metadata: if metadata.is_empty() {
+            metadata: if is_unpublished {
+                BuildMetadata::Unpublished
+            } else if metadata.is_empty() {
                 BuildMetadata::None
             } else {
                 BuildMetadata::Packaged(metadata.join(".").into())

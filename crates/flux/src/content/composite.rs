@@ -66,6 +66,10 @@ impl SourceTable<'_> {
             }
         }
 
+        if let Some(refusal) = self.withhold_fleet(output.span, &parts) {
+            return refusal;
+        }
+
         let recipe = Recipe::Generated(output.clone());
         let result = self.assemble_cached(recipe, parts, |parts| {
             let mut parts = parts.iter();
@@ -116,6 +120,10 @@ impl SourceTable<'_> {
                     ));
                 }
             }
+        }
+
+        if let Some(refusal) = self.withhold_fleet(definition.object.node.span, &parts) {
+            return refusal;
         }
 
         let includes = &definition.includes;

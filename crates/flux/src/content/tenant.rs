@@ -1,13 +1,17 @@
 //! Resolves the sources and charts that are the tenant's repository.
 
+use std::sync::Arc;
+
 use ecow::EcoString;
+use kustomize::Documents;
 use model::SourceKey;
+use yaml::Span;
 
 use super::{Content, SourceTable, reference};
 use crate::objects::source::definition::{FileFilter, IgnoreRules, SourceDefinition};
 use crate::release::chart::{ChartLocation, SharedTree};
 use crate::repository::mount::mounted;
-use crate::repository::tenant::TENANT_DIRECTORY;
+use crate::repository::tenant::{TENANT_DIRECTORY, tenant_path};
 use crate::support::in_cluster::InCluster;
 
 impl SourceTable<'_> {
@@ -59,6 +63,20 @@ impl SourceTable<'_> {
             _ => return None,
         };
         tenant.chart(key, Some(&url), name.rsplit('/').next()?)
+    }
+
+    /// Refuses an artifact that the tenant defines at `span`, and that copies files of the fleet. A
+    /// chart could print any of them.
+    pub(super) fn withhold_fleet(&self, span: Span, parts: &[Arc<Documents>]) -> Option<Content> {
+        self.workspace.tenant?;
+        tenant_path(&self.workspace.source_map.location(span)?.file)?;
+
+        // The files of a remote source are named `URL@REVISION/PATH`.
+        let mut roots = parts.iter().map(|part| part.tree().origin(""));
+        let has_fleet = roots.any(|root| tenant_path(&root).is_none() && !root.contains('@'));
+        has_fleet.then(|| {
+            Content::Unavailable("it copies files of the fleet, which a tenant may not read".into())
+        })
     }
 
     /// Locates a chart among all files of the tenant, where its local dependencies are too.

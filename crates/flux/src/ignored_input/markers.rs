@@ -363,6 +363,7 @@ fn update_path(updater: &Object) -> EcoString {
 }
 
 fn contains(directory: &str, file: &str) -> bool {
+    let file = crate::repository::tenant::tenant_path(file).unwrap_or(file);
     let rest = file.strip_prefix(directory);
     directory.is_empty() || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }

@@ -107,7 +107,14 @@ impl<'a> Check<'a> {
             fleet_base: None,
             quiet: self.quiet,
         };
-        let base = opener.target.map(|it| tenant.base(it)).transpose()?;
+
+        // A branch must not be able to replace another publisher's chart by adding one of its name.
+        let mut base = opener.target.map(|it| tenant.base(it)).transpose()?;
+        if base.is_none() && args.fleet.fleet_source.is_empty() {
+            base = engine::internal::default_base(&tenant)
+                .and_then(|it| tenant.base(&it))
+                .ok();
+        }
         Ok(
             match opener.open(base.as_ref().unwrap_or(&tenant), &tenant)? {
                 Some(fleet) => fleet.current.with(&tenant),

@@ -204,7 +204,7 @@ fn a_chart_is_found_by_its_name() {
         "when this is promoted",
         " charts/shop/templates/claim.yaml:",
     ];
-    repos.expect("review", 1, &expected);
+    assert!(!repos.expect("review", 1, &expected).contains("FL-D011"));
 
     let (release, _) = RELEASE.split_once("chart: {").unwrap();
     repos.fleet.write("cluster/source.yaml", OCI_SOURCE);
@@ -251,19 +251,19 @@ fn an_unread_manifest_is_not_safe() {
 #[test]
 fn only_the_settings_of_the_fleet_apply() {
     let repos = Repositories::new();
-    let claim = format!("{CLAIM}sepc: 1 # fluxlint: ignore FL-V009 a test\n");
+    let claim = format!("{CLAIM}sepc: 1 # fluxlint: ignore FL-V003 a test\n");
     repos
         .tenant
-        .write(".fluxlint.yaml", "rules: {FL-V009: 'off'}\n");
+        .write(".fluxlint.yaml", "rules: {FL-V003: 'off'}\n");
     repos.tenant.write("deploy/claim.yaml", claim);
-    for command in ["review", "check"] {
-        repos.expect(command, 1, &["FL-V009", " deploy/claim.yaml:5"]);
+    for command in ["review --fail-on warning", "check --fail-on warning"] {
+        repos.expect(command, 1, &["FL-V003", " deploy/claim.yaml:5"]);
     }
 
     repos
         .fleet
-        .write(".fluxlint.yaml", "rules: {FL-V009: 'off'}\n");
-    repos.expect("check", 0, &[]);
+        .write(".fluxlint.yaml", "rules: {FL-V003: 'off'}\n");
+    repos.expect("check --fail-on warning", 0, &[]);
 }
 
 #[test]
@@ -327,7 +327,11 @@ fn no_part_of_a_secret_of_the_fleet_is_in_any_format() {
             for format in [
                 "text", "markdown", "json", "github", "gitlab", "sarif", "html", "junit",
             ] {
-                let text = repos.expect(&format!("{command} --format {format}"), 1, &[]);
+                let text = repos.expect(
+                    &format!("{command} --fail-on warning --format {format}"),
+                    1,
+                    &[],
+                );
                 let plain = text.to_lowercase().replace(['_', '\\'], "");
                 assert!(!plain.contains("zq") && !plain.contains("vwk"), "{text}");
             }
@@ -380,6 +384,21 @@ fn a_branch_is_merged_into_its_target_and_can_accept_a_loss() {
         .git(&["commit", "-q", "--amend", "-m", message]);
     repos.tenant.write("README.md", "A shop.\n");
     repos.expect("review", 0, &["safe", "accepted data loss"]);
+}
+
+#[test]
+fn a_tenant_cannot_include_files_of_the_fleet() {
+    let repos = Repositories::new();
+    let include = "include: [{repository: {name: flux-system}, toPath: charts/shop/copy}], ref:";
+    let source = GIT_SOURCE.replace("ref:", include);
+    let release = RELEASE
+        .replace("HelmRepo", "GitRepo")
+        .replace("chart: shop", "chart: charts/shop");
+    repos.tenant.write(
+        "deploy/web.yaml",
+        format!("{source}---\n{release}").replace("name: shop", "name: copy"),
+    );
+    repos.expect("review", 1, &["it copies files of the fleet"]);
 }
 
 #[test]

@@ -183,8 +183,8 @@ impl<'a> Suppressions<'a> {
             if self.options.is_from_packages && location.file.contains("://") {
                 continue;
             }
-            // Nor must a tenant switch off what its fleet treats as an error.
-            if finding.severity == crate::Severity::Error
+            // Nor must a tenant switch off what its fleet treats as a problem.
+            if finding.severity >= crate::Severity::Warning
                 && flux::internal::tenant_path(&location.file).is_some()
             {
                 continue;

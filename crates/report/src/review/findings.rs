@@ -31,7 +31,19 @@ pub struct Reader<'a> {
 impl Reader<'_> {
     /// Converts an error or a warning of an entrypoint.
     pub fn item(&self, rendered: &RenderedEntrypoint, finding: &Finding) -> Item {
-        let finding = self.resolve(rendered, finding);
+        let mut finding = self.resolve(rendered, finding);
+
+        // Notes cite paths of the project, so only the mark of another repository is added.
+        for at in finding
+            .details
+            .iter_mut()
+            .filter_map(|it| it.location.as_mut())
+        {
+            let path = (self.paths)(&at.file);
+            if path.starts_with("fleet:") {
+                at.file = path.into();
+            }
+        }
 
         // The formats mark a removed line themselves, so the note that says so is left out.
         let removed = finding.is_at_removed_line;

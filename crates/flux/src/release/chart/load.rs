@@ -140,7 +140,7 @@ pub(crate) fn locate(
         }),
         ignore_missing: request.ignore_missing,
         metadata: match &request.metadata {
-            BuildMetadata::None => None,
+            BuildMetadata::None | BuildMetadata::Unpublished => None,
             BuildMetadata::Packaged(metadata) => Some(metadata.clone()),
             BuildMetadata::Digest => Some(digest_prefix(settings, &found, &request.location)),
         },

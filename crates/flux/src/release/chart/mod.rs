@@ -156,6 +156,8 @@ pub(crate) enum BuildMetadata {
     /// Unchanged.
     #[default]
     None,
+    /// Unchanged. The chart is a tenant's, whose pipeline publishes each edit under a new version.
+    Unpublished,
     /// Set when the chart is packaged.
     Packaged(EcoString),
     /// The digest prefix, set by helm-controller. A tag that is a version must then match the

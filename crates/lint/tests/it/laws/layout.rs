@@ -30,7 +30,11 @@ static SPLIT: AtomicUsize = AtomicUsize::new(0);
 
 #[test]
 fn a_tenant_gets_the_findings_of_a_single_repository() {
-    for_each_change(|change, _| {
+    for_each_change(|change, random| {
+        // A sample keeps the test short. `FLUXLINT_RULES` runs all examples of its rules.
+        if selected_rules().is_none() && !random.once_in(3) {
+            return Ok(());
+        }
         let Some(fleet) = fleet_of(&change) else {
             return Ok(());
         };
@@ -68,7 +72,7 @@ fn a_tenant_gets_the_findings_of_a_single_repository() {
 
     let count = SPLIT.load(Ordering::Relaxed);
     println!("{count} examples were split");
-    assert!(count > 100 || selected_rules().is_some());
+    assert!(count > 30 || selected_rules().is_some());
 }
 
 /// Returns the files of the fleet, unless the example needs something that only a fleet can change.

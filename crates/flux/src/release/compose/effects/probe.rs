@@ -256,6 +256,7 @@ impl Probe<'_> {
         };
 
         if self.follows_revision()
+            || new.metadata == crate::release::chart::BuildMetadata::Unpublished
             || (from, &old.values_files, &old.metadata) != (to, &new.values_files, &new.metadata)
             || base.inputs.spec.source.as_ref().map(|it| &it.name)
                 != self.inputs.spec.source.as_ref().map(|it| &it.name)

@@ -101,8 +101,10 @@ impl Probe<'_> {
         }
         let version = |probe: &Probe<'_>| Some(probe.inputs.chart.load().ok()?.version.clone());
         !self.has_chart_of(base)
-            && (new.metadata == BuildMetadata::Digest
-                || self.follows_revision()
+            && (matches!(
+                new.metadata,
+                BuildMetadata::Digest | BuildMetadata::Unpublished
+            ) || self.follows_revision()
                 || version(self) != version(base))
     }
 
