@@ -12,7 +12,7 @@ use yaml::Span;
 use crate::collect::recorded::InRecord;
 use crate::lookup::linked::Linked;
 use crate::types::{
-    ClusterResourceRef, Export, Missing, Need, ProducedBy, ProviderEvidence, resource,
+    ClusterResourceRef, Export, Missing, Need, ProducedBy, ProviderEvidence, has_value, resource,
 };
 
 /// What a cluster ran before the revision that is linked.
@@ -72,7 +72,9 @@ impl<'a> Base<'a> {
     pub(crate) fn lookup(&self, resource: &ClusterResourceRef, head: &Linked<'_>) -> InBase {
         let exports = self.linked.exports.producers(resource);
         let Some(first) = exports.first() else {
-            return self.lookup_without_producer(resource);
+            return self
+                .dropped_by_producer(resource, head)
+                .unwrap_or_else(|| self.lookup_without_producer(resource));
         };
 
         if exports.iter().all(|export| self.deletes(export)) {
@@ -116,6 +118,27 @@ impl<'a> Base<'a> {
             }
             _ => InBase::Absent,
         }
+    }
+
+    /// Recognises an edit that removes the name of a recorded object from its producer.
+    fn dropped_by_producer(
+        &self,
+        resource: &ClusterResourceRef,
+        head: &Linked<'_>,
+    ) -> Option<InBase> {
+        let producer = |linked: &Linked<'_>| {
+            let InRecord::Derived(id, _) = linked.given.recorded.lookup(resource) else {
+                return None;
+            };
+            let spec = linked.world.object(id)?.node.get("spec");
+            let name = resource.item.namespaced_name().1;
+            Some((id, spec.is_some_and(|spec| has_value(spec, name))))
+        };
+
+        let ((id, was_named), (_, is_named)) = (producer(self.linked)?, producer(head)?);
+        let doubt = "its producer no longer names it, but the operator may keep it";
+        (was_named && !is_named)
+            .then(|| InBase::Deleted(self.linked.name(id.component().index()), Some(doubt.into())))
     }
 
     /// Decides whether the change deletes the producer of a resource that only the record shows.

@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use model::State;
 use rustc_hash::FxHashMap;
 
+use crate::collect::recorded::InRecord;
 use crate::lookup::linked::Linked;
 use crate::lookup::providers::Providers;
 use crate::needs::base::{History, InBase};
@@ -274,6 +275,11 @@ impl Linked<'_> {
         let applied = exact.filter(|evidence| !evidence.is_unapplied());
         if applied.is_some() || !is_deletion_doubtful {
             return applied;
+        }
+
+        // The record names the producer, so a guess would only find that one again.
+        if let InRecord::Derived(..) = self.given.recorded.lookup(need.resource) {
+            return None;
         }
 
         // Another unrendered provider may replace one that was only assumed, but the platform does not.

@@ -181,6 +181,27 @@ fn a_further_user_of_an_absent_object_is_new() {
 }
 
 #[test]
+fn a_producer_that_stops_naming_a_recorded_object_is_reported() {
+    let producer = object(
+        "a.io/v1",
+        "Database",
+        "flux-system/vault",
+        "spec: {output: site}",
+    );
+    let repo = cluster(&producer);
+    read_key(&repo, "FL-R001", "password");
+    record_derived(&repo, "Database", "0");
+    repo.commit();
+
+    repo.write("shop/all.yaml", producer.replace("site", "other"));
+    assert_finds(
+        &repo,
+        &["--base", "HEAD", "--only", "FL-R001"],
+        &["warning FL-R001"],
+    );
+}
+
+#[test]
 fn derived_keys_hold_while_their_producer_is_unchanged() {
     let spec = "spec: {target: {name: site}, dataFrom: [{extract: {key: one}}]}";
     for (api, kind, fingerprint) in [
