@@ -312,7 +312,7 @@ fn the_table_does_not_show_a_name_that_comes_from_a_secret() {
 fn a_cluster_on_another_branch_is_not_called_broken() {
     let root = |path: &str, branch: &str| {
         ROOT.replace("./cluster", path)
-            .replace("  url:", &format!("  ref: {{branch: {branch}}}\n  url:"))
+            .replace("branch: main", &format!("branch: {branch}"))
     };
     let repo = tree(&[("clusters/test/app.yaml", pod("a", "ports: none").as_str())]);
     repo.write("clusters/test/root.yaml", root("./clusters/test", "trial"));
