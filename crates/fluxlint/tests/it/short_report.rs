@@ -335,6 +335,6 @@ fn a_cluster_on_another_branch_is_not_called_broken() {
         text
     );
 
-    repo.write("clusters/prod/app.yaml", pod("b", "env: none"));
+    repo.write("clusters/prod/app.yaml", pod("b", "args: none"));
     assert_answer(&check(&repo, &[]), "1 defect");
 }

@@ -15,7 +15,7 @@ fn mixed() -> TempRepo {
     let repo = fleet(&[
         ("good", "dependsOn: [{name: bad}]"),
         ("bad", "dependsOn: [{name: pasued}]"),
-        ("doubted", "dependsOn: [{name: remote-database}]"),
+        ("doubted", "dependsOn: [{name: remote}, {name: absent}]"),
         (
             "assumed",
             "decryption: {provider: sops, secretRef: {name: age}}",
