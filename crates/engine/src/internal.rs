@@ -17,7 +17,7 @@ pub use crate::pool::{install, on_own_threads};
 pub use crate::project::baseline_file::{BaselineSource, read_baseline};
 use crate::project::checkout::Checkout;
 pub use crate::project::fleet::{
-    Fleet, has_tenant, reviewed_repository, tenant_readers, with_own_paths,
+    Fleet, has_tenant, namesake_sources, reviewed_repository, tenant_readers, with_own_paths,
 };
 pub use crate::project::line_endings::restore_line_endings;
 pub use crate::project::merge::{Merge, merge_into, merge_of, own_tree};

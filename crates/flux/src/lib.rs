@@ -97,7 +97,7 @@ pub mod internal {
     pub use crate::repository::files::{
         Address, ComponentFiles, FileLog, Listings, LocalCopy, Publication, publications,
     };
-    pub use crate::repository::mount::mount;
+    pub use crate::repository::mount::{mount, unlisted};
     pub use crate::repository::tenant::{TENANT_DIRECTORY, Tenant, TenantUse, tenant_path};
     pub use crate::walk::{EarlierBuild, StandIns, WalkOptions, render_with, with_new_addresses};
     pub use model::internal::{FetchCause, FetchError};

@@ -1,7 +1,8 @@
 //! Opens the two repositories of `--fleet`.
 
-use engine::internal::{Fleet, merge_into};
-use engine::{ConfigSource, Error, Project, RenderOptions};
+use engine::internal::{Fleet, merge_into, namesake_sources};
+use engine::{ConfigSource, Error, Project, RenderOptions, Snapshot};
+use flux::internal::TENANT_DIRECTORY;
 
 use crate::cli::{FleetArgs, RepoArgs};
 use crate::{output, project};
@@ -11,6 +12,16 @@ pub fn open_tenant(args: &RepoArgs) -> Result<Project, Error> {
     let mut options = project::open_options(args);
     options.config = ConfigSource::Defaults;
     Project::open(&options)
+}
+
+/// Prints the sources that may publish a chart of the tenant, but were not matched.
+fn suggest_sources(snapshot: &Snapshot) {
+    for key in namesake_sources(snapshot) {
+        let source = format!("{}/{}/{}", key.kind, key.namespace, key.name);
+        output::eprint(&snapshot.redactor().message(&format!(
+            "note: a chart of this repository was not used for `{source}`, because only its name matches; if you publish it there, pass `--fleet-source {source}`"
+        )));
+    }
 }
 
 /// The inputs from which a fleet is opened.
@@ -37,6 +48,11 @@ impl Opener<'_> {
         let Some(project) = self.project(head)? else {
             return Ok(None);
         };
+        if project.tree().probe(TENANT_DIRECTORY).is_some() {
+            let problem =
+                format!("the fleet has `{TENANT_DIRECTORY}`, a name that --fleet reserves");
+            return Err(Error::new(problem).help("rename it in the fleet"));
+        }
         output::use_tenant_paths();
 
         let mut named = Vec::new();
@@ -59,6 +75,9 @@ impl Opener<'_> {
                 project::with_progress(self.render_options.clone(), self.quiet, |options| {
                     fleet.connect(head, options)
                 })?;
+            if named.is_empty() {
+                suggest_sources(&snapshot);
+            }
             let reads_tenant = fleet.require_reader(&snapshot);
             Ok((fleet, reads_tenant))
         };

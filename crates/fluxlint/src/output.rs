@@ -55,11 +55,22 @@ fn redact(text: &str, method: for<'a> fn(&Redactor, &'a str) -> Cow<'a, str>) ->
     // The default redactor removes the credentials of URLs before anything is rendered.
     let mut text = method(&Redactor::default(), text).into_owned();
     if HAS_TENANT.load(Ordering::Relaxed) {
-        text = engine::internal::with_own_paths(&text);
+        text = with_fleet_flag(engine::internal::with_own_paths(&text));
     }
     redactors
         .iter()
         .fold(text, |text, redactor| method(redactor, &text).into_owned())
+}
+
+/// Completes the hints that suggest `check`, which finds no entrypoint in a tenant by itself.
+fn with_fleet_flag(mut text: String) -> String {
+    for flags in ["", " -v", " --format json"] {
+        text = text.replace(
+            &format!("`fluxlint check{flags}`"),
+            &format!("`fluxlint check --fleet DIR{flags}`"),
+        );
+    }
+    text
 }
 
 /// Redacts free text.

@@ -396,8 +396,9 @@ impl Search<'_> {
             ..Settings::from_config(project.config())
         };
         // The root directory adds the entrypoints that are discovered.
-        let survey =
-            crate::pool::install(|| Survey::new(project.tree(), &settings, &[EcoString::new()]));
+        let survey = crate::pool::install(|| {
+            Survey::new(&project.fleet_tree(), &settings, &[EcoString::new()])
+        });
 
         for entrypoint in survey.paths() {
             let is_configured = configured.contains(&entrypoint);

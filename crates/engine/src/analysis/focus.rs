@@ -54,8 +54,9 @@ impl Focus {
         };
 
         let cache = options.cache.get_or_insert_default().builds();
-        let (owners, scanned) =
-            pool::install(|| flux::internal::owners(project.tree(), &settings, &paths, cache));
+        let (owners, scanned) = pool::install(|| {
+            flux::internal::owners(&project.fleet_tree(), &settings, &paths, cache)
+        });
         options.scanned = scanned.map(Into::into);
 
         let (mut focus, mut whole) = (Focus::default(), Vec::new());

@@ -8,10 +8,10 @@ use std::sync::Arc;
 
 use config::RepoSource;
 use ecow::EcoString;
-use flux::internal::{ComponentFiles, TENANT_DIRECTORY, Tenant, mount};
+use flux::internal::{ComponentFiles, TENANT_DIRECTORY, Tenant, mount, unlisted};
 use model::{Component, ComponentKey, SourceKey};
-use vfs::GitRepository;
 use vfs::internal::{commit_id, default_branch_name};
+use vfs::{GitRepository, Tree};
 
 use crate::render::settings::configured_tree;
 use crate::review::history::git_prefix;
@@ -133,7 +133,7 @@ impl Fleet {
             ))
         } else if readers(snapshot).next().is_none() {
             Error::new(format!("no source of the fleet {fleet} is this repository")).because(
-                "none matches its Git remotes and its branch, or one of its charts or artifacts",
+                "none matches its Git remotes and its branch, or is known to publish its charts or artifacts",
             )
         } else {
             return Ok(());
@@ -216,6 +216,19 @@ pub fn tenant_readers(snapshot: &Snapshot) -> BTreeMap<&str, Vec<&ComponentKey>>
     all
 }
 
+/// Returns the sources with a chart that has only its name in common with one of the tenant.
+pub fn namesake_sources(snapshot: &Snapshot) -> BTreeSet<&SourceKey> {
+    let mut sources = BTreeSet::new();
+    for rendered in snapshot.entrypoints() {
+        for (id, _) in rendered.iter() {
+            if let Some(files) = snapshot.files(&rendered.entrypoint, id) {
+                sources.extend(&files.namesakes);
+            }
+        }
+    }
+    sources
+}
+
 fn used_sources(snapshot: &Snapshot) -> BTreeSet<SourceKey> {
     let uses = readers(snapshot).flat_map(|reader| &reader.files.tenant);
     uses.filter_map(|it| it.source.clone()).collect()
@@ -264,6 +277,14 @@ pub fn with_own_paths(text: &str) -> String {
 }
 
 impl Project {
+    /// Returns the tree in which to search for entrypoints. It does not list a tenant's files.
+    pub(crate) fn fleet_tree(&self) -> Tree {
+        match self.parts {
+            Some(_) => unlisted(self.tree().clone()),
+            None => self.tree().clone(),
+        }
+    }
+
     /// Returns this combined project with another revision of the tenant.
     pub(super) fn with_tenant(&self, parts: &Parts, own: &Project) -> Project {
         let Project { tree, parts, .. } = parts.fleet.with(own);

@@ -125,7 +125,7 @@ impl Project {
             ..self.render_settings(&configs, None)
         };
         let plan = options.shard.map(|shard| {
-            let survey = || Survey::new(self.tree(), &settings, &selection.directories);
+            let survey = || Survey::new(&self.fleet_tree(), &settings, &selection.directories);
             let survey = cluster_file.is_none().then(|| pool::install(survey));
             Plan::new(shard, &options.head_entrypoints, survey)
         });

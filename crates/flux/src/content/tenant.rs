@@ -54,6 +54,30 @@ impl SourceTable<'_> {
         name: &str,
     ) -> Option<EcoString> {
         let tenant = self.workspace.tenant?;
+        let (url, name) = self.registry_chart(cluster, key, name)?;
+        tenant.chart(key, &url, &name)
+    }
+
+    /// Whether a registry's chart has only its name in common with one of the tenant.
+    pub fn has_namesake(&self, cluster: &EcoString, key: &SourceKey, name: &str) -> bool {
+        let Some(tenant) = self.workspace.tenant else {
+            return false;
+        };
+        self.registry_chart(cluster, key, name)
+            .is_some_and(|(url, name)| {
+                tenant.has_chart(&name)
+                    && tenant.chart(key, &url, &name).is_none()
+                    && tenant.published(&key.kind, &url).is_none()
+            })
+    }
+
+    /// Returns the URL of a registry, and the name in the `Chart.yaml` of its chart.
+    fn registry_chart(
+        &self,
+        cluster: &EcoString,
+        key: &SourceKey,
+        name: &str,
+    ) -> Option<(EcoString, EcoString)> {
         let url = self
             .definition(&InCluster::new(cluster.clone(), key.clone()))?
             .url?;
@@ -62,7 +86,8 @@ impl SourceTable<'_> {
             "OCIRepository" => url.trim_end_matches('/'),
             _ => return None,
         };
-        tenant.chart(key, Some(&url), name.rsplit('/').next()?)
+        let name = name.rsplit('/').next()?.into();
+        Some((url, name))
     }
 
     /// Refuses an artifact that the tenant defines at `span`, and that copies files of the fleet. A

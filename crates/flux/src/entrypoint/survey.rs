@@ -149,7 +149,7 @@ impl Survey {
             &repository.texts,
             &reached,
             settings.partial,
-            &workspace.summaries,
+            &workspace,
             &mut all,
         );
         if let (Ok(documents), false) = (workspace.repository(), settings.partial) {

@@ -25,8 +25,8 @@ pub fn mount(fleet: &Tree, tenant: &Tree) -> Tree {
 }
 
 /// Returns a tree whose root does not list the tenant, so that neither the fleet's artifacts nor
-/// the search for entrypoints include its files.
-pub(crate) fn unlisted(tree: Tree) -> Tree {
+/// the search for entrypoints include its files. `tree` must be a result of [`mount`].
+pub fn unlisted(tree: Tree) -> Tree {
     let Ok(tenant) = Subtree::new(tree.clone(), TENANT_DIRECTORY) else {
         return tree;
     };

@@ -107,21 +107,29 @@ impl Tenant {
     }
 
     /// Returns the directory of a chart that a registry provides.
-    pub(crate) fn chart(
-        &self,
-        key: &SourceKey,
-        url: Option<&str>,
-        name: &str,
-    ) -> Option<EcoString> {
+    pub(crate) fn chart(&self, key: &SourceKey, url: &str, name: &str) -> Option<EcoString> {
         let own = self.charts.get(name).cloned();
-        match self.named(key, url) {
+        match self.named(key, Some(url)) {
             Some(directory) if key.kind == "OCIRepository" => own
                 .filter(|_| directory.is_empty())
                 .or(Some(directory.clone())),
-            // Naming the sources is the way to exclude another publisher's chart of the same name.
-            None if !self.named.is_empty() => None,
+            // A chart can print the values of its releases, so its name alone must not select them.
+            // Naming the sources also excludes another chart of the same owner.
+            None if !self.named.is_empty() || !self.shares_owner(url) => None,
             _ => own,
         }
+    }
+
+    /// Whether the tenant has a chart of this name.
+    pub(crate) fn has_chart(&self, name: &str) -> bool {
+        self.charts.contains_key(name)
+    }
+
+    /// Whether a registry belongs to the owner of a Git remote, which no change can edit.
+    fn shares_owner(&self, url: &str) -> bool {
+        self.remotes
+            .iter()
+            .any(|remote| has_same_owner(remote, url))
     }
 
     /// Returns the directory from which a pipeline of the tenant builds an artifact.
@@ -142,6 +150,11 @@ impl Tenant {
                 .split('/')
                 .any(|it| it.eq_ignore_ascii_case(name))
         });
+        // Anyone can write a command that names another publisher's artifact.
+        if !has_own_name && !self.shares_owner(url) {
+            return None;
+        }
+
         let provides = |publication: &&Publication| {
             publication.may_provide(kind, &address) && (publication.is_specific() || has_own_name)
         };
@@ -150,6 +163,29 @@ impl Tenant {
         let current = self.publications.iter().find(provides);
         current.unwrap_or(established).directory.clone()
     }
+}
+
+/// Whether a URL is in the namespace that a Git server gives to the owner of `remote`. Elsewhere,
+/// the same name can be someone else's.
+fn has_same_owner(remote: &str, url: &str) -> bool {
+    let remote = canonical_url(remote).to_lowercase();
+    let url = canonical_url(url).to_lowercase();
+    let Some((owner, _)) = split_host(&remote).1.rsplit_once('/') else {
+        return false;
+    };
+    let (server, host, path) = (host_name(&remote), host_name(&url), split_host(&url).1);
+
+    // GitHub Pages and GitLab Pages have the top-level owner in the host name.
+    if let ("github.com", Some((account, "github.io")))
+    | ("gitlab.com", Some((account, "gitlab.io"))) = (server, host.split_once('.'))
+    {
+        return below(&format!("{account}/{path}"), owner).is_some();
+    }
+
+    let is_of_server = host == server
+        || host.strip_prefix("registry.") == Some(server)
+        || (server == "github.com" && matches!(host, "ghcr.io" | "raw.githubusercontent.com"));
+    is_of_server && below(path, owner).is_some()
 }
 
 fn is_url(source: &RepoSource, url: &str) -> bool {

@@ -106,6 +106,7 @@ impl Walk<'_> {
                 remotes: unfetched::remotes(slot, &ingredients.sources, &sources),
                 copies: local_copies::of(slot, &ingredients.sources, &sources),
                 tenant: tenant::uses(slot, &ingredients, &sources),
+                namesakes: tenant::namesakes(slot, &ingredients, &sources),
                 base_files: tenant::base_files(slot, self.workspace),
                 ingredients,
                 source: key.and_then(|key| sources.address(&slot.flux_cluster, &key)),

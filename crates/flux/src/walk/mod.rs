@@ -197,7 +197,11 @@ pub fn render_with(
         combined.substitutions.extend(added.cloned());
     }
 
-    let mut workspace = Workspace::new(tree.clone(), source_map, &combined);
+    let checkout = match options.tenant {
+        Some(_) => crate::repository::mount::unlisted(tree.clone()),
+        None => tree.clone(),
+    };
+    let mut workspace = Workspace::new(checkout, source_map, &combined);
     workspace.shared_settings = settings;
     workspace.entrypoint_settings = options.entrypoints;
     workspace.head_settings = options.head_settings;
@@ -298,13 +302,12 @@ fn render_workspace(
         .flat_map(BuildInputs::origins)
         .collect();
 
-    let (partial, summaries) = (settings.partial, &workspace.summaries);
     evidence::record(
         &tree,
         &source_map,
         &reached,
-        partial,
-        summaries,
+        settings.partial,
+        &workspace,
         &mut worlds,
     );
 

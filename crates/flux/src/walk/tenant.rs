@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use ecow::EcoString;
 use kustomize::git_url::GitUrl;
-use model::{Problem, RenderedEntrypoint};
+use model::{Problem, RenderedEntrypoint, SourceKey};
 use vfs::{Filtered, Tree};
 
 use crate::content::SourceTable;
@@ -21,11 +21,7 @@ pub(super) fn uses(slot: &Slot, behind: &Ingredients, sources: &SourceTable<'_>)
     let Some(tenant) = sources.workspace.tenant else {
         return Vec::new();
     };
-    let chart = slot
-        .node
-        .path(&["spec", "chart", "spec"])
-        .or(behind.chart.as_ref());
-    let field = |name: &str| chart.and_then(|it| it.str_at(&[name])).unwrap_or_default();
+    let field = |name: &str| chart_field(slot, behind, name);
 
     let mut uses = Vec::new();
     for key in &behind.sources {
@@ -56,6 +52,31 @@ pub(super) fn uses(slot: &Slot, behind: &Ingredients, sources: &SourceTable<'_>)
         reference: base.reference,
     }));
     uses
+}
+
+/// Returns the sources of a release whose chart has only its name in common with one of the tenant.
+pub(super) fn namesakes(
+    slot: &Slot,
+    behind: &Ingredients,
+    sources: &SourceTable<'_>,
+) -> Vec<SourceKey> {
+    if !slot.key.kind.installs_chart() {
+        return Vec::new();
+    }
+
+    let name = chart_field(slot, behind, "chart");
+    let keys = behind.sources.iter();
+    keys.filter(|key| sources.has_namesake(&slot.flux_cluster, key, name))
+        .cloned()
+        .collect()
+}
+
+fn chart_field<'a>(slot: &'a Slot, behind: &'a Ingredients, name: &str) -> &'a str {
+    let chart = slot
+        .node
+        .path(&["spec", "chart", "spec"])
+        .or(behind.chart.as_ref());
+    chart.and_then(|it| it.str_at(&[name])).unwrap_or_default()
 }
 
 /// Returns the tenant's files that a component includes as remote bases. A build records only what

@@ -27,7 +27,6 @@ use crate::objects::source::definition::{FileFilter, IgnoreRules};
 use crate::release::chart::{self, ChartCache, ChartRequest, LazyChart, LoadError};
 use crate::release::compose::effects::{LiveReleases, ReleaseLog};
 use crate::repository::files::{FileLog, Reads};
-use crate::repository::mount;
 use crate::repository::tenant::Tenant;
 use crate::support::memo::lock;
 use crate::support::usage::UsageLog;
@@ -163,7 +162,7 @@ impl<'a> Workspace<'a> {
             summaries: Arc::default(),
             cached: None,
             chart_cache: Arc::default(),
-            repository: mount::unlisted(repository),
+            repository,
             artifacts: Mutex::default(),
             checkouts: Mutex::default(),
             incomplete: Mutex::default(),

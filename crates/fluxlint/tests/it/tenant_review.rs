@@ -196,7 +196,7 @@ fn an_artifact_is_named_or_found_by_the_command_that_pushes_it() {
 }
 
 #[test]
-fn a_chart_is_found_by_its_name() {
+fn a_chart_is_found_by_its_name_and_owner() {
     let repos = Repositories::with_chart();
     repos.rename_claim("charts/shop/templates");
     let expected = [
@@ -207,12 +207,145 @@ fn a_chart_is_found_by_its_name() {
     assert!(!repos.expect("review", 1, &expected).contains("FL-D011"));
 
     let (release, _) = RELEASE.split_once("chart: {").unwrap();
-    repos.fleet.write("cluster/source.yaml", OCI_SOURCE);
+    repos.fleet.write(
+        "cluster/source.yaml",
+        OCI_SOURCE.replace("example.org", "git.example.org/team"),
+    );
     repos.fleet.write(
         "cluster/shop.yaml",
         format!("{release}chartRef: {{kind: OCIRepository, name: shop}}\n"),
     );
     repos.expect("review", 1, &expected);
+}
+
+#[test]
+fn the_chart_of_another_publisher_is_only_a_candidate() {
+    let repos = Repositories::with_chart();
+    let flag = "--fleet-source HelmRepository/flux-system/shop";
+    let source = GIT_SOURCE
+        .replace("GitRepo", "HelmRepo")
+        .replace(", ref: {branch: main}", "");
+    repos
+        .tenant
+        .git(&["remote", "add", "hub", "https://github.com/Team/shop"]);
+
+    for (url, is_own) in [
+        ("https://team.github.io", true),
+        ("https://raw.githubusercontent.com/team/charts/main", true),
+        ("https://other.github.io/team", false),
+        ("https://git.example.org/team-b/shop", false),
+        ("https://charts.example.org/team", false),
+    ] {
+        repos
+            .fleet
+            .write("cluster/source.yaml", source.replace(URL, url));
+        let text = repos.expect("check", if is_own { 0 } else { 2 }, &[]);
+        assert_eq!(text.contains(flag), !is_own, "{url}: {text}");
+    }
+
+    // The candidate is also listed if another source reads the tenant.
+    repos
+        .fleet
+        .write("cluster/git.yaml", format!("{GIT_SOURCE}---\n{SYNC}"));
+    repos.fleet.write(
+        "cluster/shop.yaml",
+        format!("{RELEASE}  values: {{word: zqxj}}\n"),
+    );
+    repos.tenant.write(
+        "charts/shop/templates/web.yaml",
+        "{{ fail (upper .Values.word) }}",
+    );
+    assert!(!repos.expect("check -v", 0, &[flag]).contains("ZQXJ"));
+    repos.expect(&format!("check {flag}"), 1, &[]);
+}
+
+#[test]
+fn a_command_does_not_claim_the_artifact_of_another_publisher() {
+    let repos = Repositories::new();
+    repos.fleet.write(
+        "cluster/source.yaml",
+        OCI_SOURCE.replace("org/shop", "org/payroll"),
+    );
+    repos
+        .fleet
+        .write("cluster/shop.yaml", SYNC.replace("GitRepo", "OCIRepo"));
+    let push = "flux push artifact oci://registry.example.org/payroll:$TAG --path=./\n";
+    repos.tenant.write("publish.sh", push);
+    repos.expect("check", 2, &["candidate: OCIRepository/flux-system/shop"]);
+}
+
+#[test]
+fn only_files_of_the_fleet_are_bootstrap_evidence() {
+    let secret = |name: &str| {
+        format!("apiVersion: v1\nkind: Secret\nmetadata:\n  name: {name}\n  namespace: default\n")
+    };
+    let reader = |name: &str| {
+        let container = format!(
+            "{{name: web, image: 'web:1.0.0', envFrom: [{{secretRef: {{name: {name}}}}}]}}"
+        );
+        format!(
+            "{}---\napiVersion: v1\nkind: Pod\nmetadata: {{name: {name}, namespace: default}}\nspec: {{containers: [{container}]}}\n",
+            secret("database")
+        )
+    };
+    let command = "kubectl create secret generic databse -n default\n";
+
+    for (path, text) in [
+        ("setup.sh", command.into()),
+        ("README.md", format!("```sh\n{command}```\n")),
+        ("bootstrap/secret.yaml", secret("databse")),
+    ] {
+        let repos = Repositories::new();
+        repos.tenant.write("deploy/web.yaml", reader("database"));
+        repos.tenant.commit();
+        repos.tenant.write("deploy/web.yaml", reader("databse"));
+        repos.tenant.write(path, &text);
+        repos.expect("review", 1, &["databse"]);
+
+        repos.fleet.write("setup.sh", command);
+        repos.expect("review", 0, &[]);
+    }
+}
+
+#[test]
+fn the_name_of_the_tenants_directory_hides_no_files() {
+    let Repositories { fleet, tenant } = Repositories::new();
+    let sync = SYNC.replace("name: shop}", "name: flux-system}");
+    fleet.write(
+        "cluster/shop.yaml",
+        sync.replace("deploy", "fluxlint-tenant-files"),
+    );
+    fleet.write("fluxlint-tenant-files/claim.yaml", CLAIM);
+    fleet.commit();
+    fleet.write("fluxlint-tenant-files/claim.yaml", config_map("new"));
+
+    let review = fluxlint(&["review", "--base", "main"]);
+    let output = review.current_dir(fleet.path()).output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&output.stdout).contains("FL-D013"),
+        "{output:?}"
+    );
+
+    let check = fluxlint(&["check"]).arg("--fleet").arg(fleet.path());
+    let output = check.current_dir(tenant.path()).output().unwrap();
+    assert_eq!(output.status.code(), Some(2));
+    assert!(String::from_utf8_lossy(&output.stderr).contains("`fluxlint-tenant-files`"));
+}
+
+#[test]
+fn hints_name_the_fleet() {
+    let repos = Repositories::new();
+    repos
+        .tenant
+        .write("deploy/claim.yaml", format!("{CLAIM}sepc: 1\n"));
+    repos.tenant.commit();
+    repos.tenant.write("deploy/web.yaml", config_map("new"));
+    let text = repos.expect(
+        "review -v --fail-on never",
+        0,
+        &["`fluxlint check --fleet DIR`"],
+    );
+    assert!(!text.contains("`fluxlint check`"), "{text}");
 }
 
 #[test]

@@ -22,7 +22,9 @@ use crate::heuristics::manifests;
 use crate::heuristics::{example, script};
 use crate::objects::spec::KUSTOMIZE_GROUP;
 use crate::repository::build_inputs::{BuildInputs, is_yaml};
+use crate::repository::tenant::tenant_path;
 use crate::repository::unreached::common_prefix_len;
+use crate::workspace::Workspace;
 use paths::{Layout, Role};
 
 /// Size in bytes above which a file is not searched.
@@ -38,20 +40,25 @@ pub(crate) fn record(
     source_map: &SourceMap,
     reached: &FxHashSet<EcoString>,
     partial: bool,
-    summaries: &Summaries,
+    workspace: &Workspace<'_>,
     entrypoints: &mut [RenderedEntrypoint],
 ) {
     let search = Search {
         layout: Layout::new(tree, reached, partial),
         documents: Arc::new(Documents::new(tree.clone(), SourceMap::new())),
-        summaries,
+        summaries: &workspace.summaries,
     };
-    let found: Vec<Found> = search
+    let mut found: Vec<Found> = search
         .layout
         .files
         .par_iter()
         .flat_map_iter(|file| search.file(file))
         .collect();
+
+    // A tenant does not bootstrap the cluster, and could excuse any missing object with a script.
+    if workspace.tenant.is_some() {
+        found.retain(|found| !found.is_claim_of_tenant());
+    }
 
     let directories: Vec<EcoString> = entrypoints
         .iter()
@@ -95,6 +102,20 @@ fn belongs_to_other(file: &str, entrypoint: &str, all: &[EcoString]) -> bool {
 struct Found {
     fact: BootstrapFact,
     defined_in: EcoString,
+}
+
+impl Found {
+    /// Whether a file of the tenant suggests what the cluster has. The other facts only explain why
+    /// a manifest is not applied.
+    fn is_claim_of_tenant(&self) -> bool {
+        let is_claim = match self.fact.provides {
+            Provision::Example => false,
+            Provision::UnlistedKustomization(_) => true,
+            _ => self.fact.origin != FactOrigin::Omitted,
+        };
+        let files = [&self.fact.file, &self.defined_in];
+        is_claim && files.iter().any(|file| tenant_path(file).is_some())
+    }
 }
 
 fn locate(

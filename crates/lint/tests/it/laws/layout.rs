@@ -1,10 +1,13 @@
 //! Layout does not matter: a change gets the same findings in one repository as in a tenant's.
+//!
+//! The exception is evidence of a bootstrap, such as a script, which counts only in the fleet.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use config::FILE_NAME;
 use engine::Project;
 use engine::internal::Fleet;
+use model::{BootstrapFact, FactOrigin, Provision};
 use report::internal::review::Review;
 use review::{Policy, Request};
 use vfs::{Memory, Tree};
@@ -38,7 +41,6 @@ fn a_tenant_gets_the_findings_of_a_single_repository() {
         let Some(fleet) = fleet_of(&change) else {
             return Ok(());
         };
-        SPLIT.fetch_add(1, Ordering::Relaxed);
         let (base, head) = (tenant_of(&change.base), tenant_of(&change.head));
         let options = cache_in_memory();
 
@@ -49,6 +51,14 @@ fn a_tenant_gets_the_findings_of_a_single_repository() {
             ..change
         };
         single.configure(&|config| config["repoSource"] = "split".into());
+        if has_bootstrap_evidence(&single) {
+            println!(
+                "excluded, because it has bootstrap evidence: {}",
+                single.name
+            );
+            return Ok(());
+        }
+        SPLIT.fetch_add(1, Ordering::Relaxed);
         let single = single.review(&Policy::default(), &options);
 
         let (base, head) = (project(&base), project(&head));
@@ -73,6 +83,25 @@ fn a_tenant_gets_the_findings_of_a_single_repository() {
     let count = SPLIT.load(Ordering::Relaxed);
     println!("{count} examples were split");
     assert!(count > 30 || selected_rules().is_some());
+}
+
+/// Whether a file that Flux does not apply suggests what the cluster has, in either revision.
+fn has_bootstrap_evidence(change: &Change) -> bool {
+    let is_evidence = |fact: &BootstrapFact| match fact.provides {
+        Provision::Example | Provision::Encrypted(_) => false,
+        Provision::UnlistedKustomization(_) => true,
+        _ => matches!(fact.origin, FactOrigin::Script | FactOrigin::Unreached),
+    };
+
+    let (request, options) = fixture::request(&change.base, &change.head);
+    [&request.base, &request.head].iter().any(|project| {
+        let snapshot = project.render(&options).expect("a render");
+        snapshot
+            .entrypoints()
+            .iter()
+            .flat_map(|it| &it.bootstrap_facts)
+            .any(is_evidence)
+    })
 }
 
 /// Returns the files of the fleet, unless the example needs something that only a fleet can change.
