@@ -64,10 +64,19 @@ fn redact(text: &str, method: for<'a> fn(&Redactor, &'a str) -> Cow<'a, str>) ->
 
 /// Completes the hints that suggest `check`, which finds no entrypoint in a tenant by itself.
 fn with_fleet_flag(mut text: String) -> String {
-    for flags in ["", " -v", " --format json"] {
+    // The text of a review has no backticks. No ending matches twice, since redaction can repeat.
+    for ending in [
+        "`",
+        ")",
+        "</code>",
+        " shows",
+        " validates",
+        " -v",
+        " --format json",
+    ] {
         text = text.replace(
-            &format!("`fluxlint check{flags}`"),
-            &format!("`fluxlint check --fleet DIR{flags}`"),
+            &format!("fluxlint check{ending}"),
+            &format!("fluxlint check --fleet DIR{ending}"),
         );
     }
     text

@@ -340,8 +340,12 @@ fn hints_name_the_fleet() {
         .write("deploy/claim.yaml", format!("{CLAIM}sepc: 1\n"));
     repos.tenant.commit();
     repos.tenant.write("deploy/web.yaml", config_map("new"));
-    let text = repos.expect("review", 0, &["`fluxlint check --fleet DIR`"]);
-    assert!(!text.contains("`fluxlint check`"), "{text}");
+    repos.expect("review", 0, &["(fluxlint check --fleet DIR)"]);
+    repos.expect(
+        "review --format markdown",
+        0,
+        &["fluxlint check --fleet DIR"],
+    );
 }
 
 #[test]
