@@ -1,5 +1,6 @@
 //! Two revisions of a project, and the effect of the change between them.
 
+mod adopted;
 mod analysis;
 pub(crate) mod changes;
 pub(crate) mod inactive;
@@ -75,7 +76,7 @@ impl Project {
         let mut options = options.clone();
         options.cache.get_or_insert_default();
         options.is_comparison = true;
-        let head = Revision::render(self.clone(), options.clone())?;
+        let mut head = Revision::render(self.clone(), options.clone())?;
 
         // The base can have other entrypoints, and would then divide them differently.
         if let Some(shard) = head.snapshot.shard() {
@@ -86,6 +87,7 @@ impl Project {
         }
         let base = base.as_base_of(self, &mut options.entrypoints);
         let base = Revision::render(base, options)?;
+        adopted::forget_deleted(&base.snapshot, &mut head)?;
 
         Ok(Sides { base, head })
     }

@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use config::internal::Record;
-use config::internal::record::{DIRECTORY, SUFFIX, path_of};
+use config::internal::record::{DIRECTORY, Root, SUFFIX, path_of};
 use ecow::EcoString;
 use lint::Notice;
-use model::{BootstrapFact, FactOrigin, Provision, RenderedEntrypoint};
+use model::{BootstrapFact, FactOrigin, Identity, Provision, RenderedEntrypoint};
 use rayon::prelude::*;
 use vfs::{Kind, Memory, Tree};
 use yaml::SourceMap;
@@ -40,6 +40,15 @@ pub fn use_records_of(project: &mut Project, other: &Project) {
 /// Whether a path of the repository is that of a record.
 pub fn is_record(path: &str) -> bool {
     vfs::internal::below(path, DIRECTORY).is_some() && path.ends_with(SUFFIX)
+}
+
+/// Whether a recorded Kustomization or source is the object with this identity.
+pub(crate) fn is_manifest_of(root: &Root, identity: &Identity) -> bool {
+    let field = |path: &[&str]| root.manifest.str_at(path).unwrap_or_default();
+    identity.group.ends_with(".toolkit.fluxcd.io")
+        && identity.kind == field(&["kind"])
+        && identity.namespace == field(&["metadata", "namespace"])
+        && identity.name == field(&["metadata", "name"])
 }
 
 impl Project {
@@ -82,6 +91,16 @@ impl Records {
             for_render,
             for_analysis,
         })
+    }
+
+    /// Leaves Kustomizations and sources out of the render, each given with its entrypoint.
+    pub fn forget_roots(&mut self, deleted: &[(EcoString, Identity)]) {
+        for (entrypoint, identity) in deleted {
+            if let Some(record) = self.for_render.by_entrypoint.get_mut(entrypoint) {
+                let roots = &mut Arc::make_mut(record).roots;
+                roots.retain(|root| !is_manifest_of(root, identity));
+            }
+        }
     }
 
     /// Gives each entrypoint and its configuration the record with which it is analysed.

@@ -65,6 +65,8 @@ pub struct RenderOptions<'a> {
     pub is_review: bool,
     /// The objects of components that cannot be built.
     pub(crate) stand_ins: flux::internal::StandIns,
+    /// The recorded Kustomizations and sources that the change deletes, each with its entrypoint.
+    pub(crate) deleted_roots: Vec<(EcoString, model::Identity)>,
     /// The releases that were rendered for a running cluster.
     pub(crate) live_releases: flux::internal::LiveReleases,
     /// The releases whose Secrets differ from those of the other revision, and so need their values.
@@ -149,7 +151,8 @@ impl Project {
         let progress = options.progress.unwrap_or(&|_| {});
         let args = self.config().controllers.effective_args();
         let cache = options.cache.clone().unwrap_or_default();
-        let records = Records::read(self, &cache)?;
+        let mut records = Records::read(self, &cache)?;
+        records.forget_roots(&options.deleted_roots);
         configs.set_records(&records.for_render.by_entrypoint);
 
         let head_settings = self.head_declarations.as_ref().and_then(|it| it.versions());

@@ -4,8 +4,8 @@ use engine::{RenderCache, RenderOptions, Snapshot};
 use review::{Policy, Verdict};
 
 use crate::fixture::{
-    SOURCE, automerge, config, config_map, local_release, plain_review, repository, request,
-    review, web,
+    SOURCE, automerge, claim, cluster, config, config_map, local_release, plain_review, repository,
+    request, review, web,
 };
 
 const PATH: &str = ".fluxlint/externals/clusters.main.lock";
@@ -220,4 +220,41 @@ fn a_damaged_or_copied_record_is_refused() {
             .unwrap();
         assert!(error.to_string().contains(PATH), "{error}");
     }
+}
+
+/// Returns a Kustomization of the directory `name`, on one line.
+fn kustomization(name: &str, fields: &str) -> String {
+    format!(
+        "{{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, \
+         metadata: {{name: {name}, namespace: flux-system}}, \
+         spec: {{interval: 5m, prune: true, path: ./{name}, {fields}}}}}"
+    )
+}
+
+#[test]
+fn a_record_does_not_restore_what_flux_prunes() {
+    let delete = |manifest: &str, apps: &str, extra: &str| {
+        plain_review(&format!(
+            "{apps}«---\n{manifest}\n|»=== apps/a.yaml\n{}=== extra/a.yaml\n{extra}{}",
+            config_map("a", ""),
+            record(&format!("roots: [{{manifest: {manifest}}}]"))
+        ))
+    };
+    let (extra, harmless) = (kustomization("extra", SOURCE), config_map("b", ""));
+
+    let independent = cluster("main", "path: ./apps");
+    assert!(!delete(&extra, &independent, &harmless).fails);
+    delete(&extra, &independent, &claim("data"))
+        .assert(Verdict::Unsafe, true)
+        .says("FL-D013");
+
+    let dependent = cluster("main", "path: ./apps, dependsOn: [{name: extra}]");
+    delete(&extra, &dependent, &harmless).assert(Verdict::Unsafe, true);
+
+    let source = "{apiVersion: source.toolkit.fluxcd.io/v1, kind: GitRepository, \
+                  metadata: {name: two, namespace: flux-system}, \
+                  spec: {interval: 1m, url: 'https://git.example.org/fleet.git', ref: {branch: main}}}";
+    let reader = kustomization("extra", "sourceRef: {kind: GitRepository, name: two}");
+    delete(source, &format!("{independent}---\n{reader}\n"), &harmless)
+        .assert(Verdict::Unsafe, true);
 }
