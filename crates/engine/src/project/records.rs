@@ -2,7 +2,7 @@
 //!
 //! A record describes a cluster, and does not change it. So the base of a comparison is rendered
 //! with the records of the head. It is analysed with its own, so that a refreshed record which has
-//! lost an object in use causes a new finding.
+//! lost an object in use causes a new finding. What the head no longer records is unknown in both.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -82,9 +82,13 @@ impl Records {
             for (entrypoint, new) in read_all(head, source_map).into_iter().flatten() {
                 // What the first record reveals was true before it.
                 let old = for_analysis.entry(entrypoint.clone());
-                old.or_insert_with(|| new.clone());
+                let old = old.or_insert_with(|| new.clone());
+                if *old != new {
+                    narrow(Arc::make_mut(old), &new);
+                }
                 rendered.insert(entrypoint, new);
             }
+            for_analysis.retain(|entrypoint, _| rendered.contains_key(entrypoint));
         }
 
         Ok(Records {
@@ -148,6 +152,31 @@ impl Records {
             span: None,
         };
         messages.into_iter().map(notice).collect()
+    }
+}
+
+/// Removes from a record what its successor does not cover. An object has not left the cluster
+/// because someone lacked the permission to list it.
+fn narrow(old: &mut Record, new: &Record) {
+    old.kinds.retain(|kind, listing| {
+        let Some(covered) = new.kinds.get(kind) else {
+            return false;
+        };
+        listing.listed.retain(|it| covered.listed.contains(it));
+        listing.objects.retain(|name, _| {
+            let (namespace, _) = name.split_once('/').unwrap_or_default();
+            covered.listed.contains(namespace) || covered.objects.contains_key(name)
+        });
+        true
+    });
+
+    // Two exports with CRDs cover the same APIs, although neither has all of them.
+    let are_exports = !old.all_apis && !new.all_apis && !new.apis.is_empty();
+    if !are_exports {
+        old.all_apis &= new.all_apis;
+        for (api_version, kinds) in &mut old.apis {
+            kinds.retain(|kind| new.serves(api_version, kind).is_some());
+        }
     }
 }
 

@@ -258,3 +258,23 @@ fn a_record_does_not_restore_what_flux_prunes() {
     delete(source, &format!("{independent}---\n{reader}\n"), &harmless)
         .assert(Verdict::Unsafe, true);
 }
+
+#[test]
+fn a_record_that_covers_less_loses_no_object() {
+    let pod = repository(&(web("Always") + "      serviceAccountName: web\n"));
+    let accounts = |fields: &str| record(&format!("kinds: {{ServiceAccount: {{{fields}}}}}"));
+    let full = accounts("listed: [default], objects: {default/web: {}}");
+
+    for poorer in [accounts("listed: [shop]"), record(""), String::new()] {
+        plain_review(&format!("{pod}«{full}|{poorer}»")).assert(Verdict::Safe, false);
+    }
+    let lost = accounts("listed: [default]");
+    plain_review(&format!("{pod}«{full}|{lost}»")).assert(Verdict::Unsafe, true);
+
+    let with_apis = |new: &str| {
+        let apis = record(&format!("«allApis: true\n{SERVED}|{new}»"));
+        plain_review(&(widget("v1", "size") + &apis))
+    };
+    with_apis("").assert(Verdict::Safe, false);
+    with_apis("allApis: true").assert(Verdict::Unsafe, true);
+}
