@@ -52,6 +52,11 @@ impl Declarations {
         Some(Settings::from_config(&self.head.shared))
     }
 
+    /// Returns the head's settings for one entrypoint.
+    pub fn settings(&self, entrypoint: &str) -> Settings {
+        Settings::from_config(self.head.of(entrypoint))
+    }
+
     /// Adds the head's manifests of roots to those of the base, unless the change creates them.
     pub fn add_roots(&self, roots: &mut Vec<(EcoString, Vec<EcoString>)>, base: &vfs::Tree) {
         let exists =

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use config::internal::Record;
 use config::internal::record::{DIRECTORY, Root, SUFFIX, path_of};
+use config::{Spanned, Version};
 use ecow::EcoString;
 use lint::Notice;
 use model::{BootstrapFact, FactOrigin, Identity, Provision, RenderedEntrypoint};
@@ -17,6 +18,7 @@ use vfs::{Kind, Memory, Tree};
 use yaml::SourceMap;
 
 use super::config_file::invalid;
+use super::declarations::Declarations;
 use crate::render::configs::Configs;
 use crate::{Error, Project, RenderCache};
 
@@ -88,7 +90,12 @@ impl Records {
                 }
                 rendered.insert(entrypoint, new);
             }
-            for_analysis.retain(|entrypoint, _| rendered.contains_key(entrypoint));
+
+            let recorded = Vec::from_iter(rendered.keys().cloned());
+            if let Some(declarations) = &project.head_declarations {
+                keep_replaced_versions(rendered, &for_analysis, declarations);
+            }
+            for_analysis.retain(|entrypoint, _| recorded.contains(entrypoint));
         }
 
         Ok(Records {
@@ -103,6 +110,29 @@ impl Records {
             if let Some(record) = self.for_render.by_entrypoint.get_mut(entrypoint) {
                 let roots = &mut Arc::make_mut(record).roots;
                 roots.retain(|root| !is_manifest_of(root, identity));
+            }
+        }
+    }
+
+    /// Lets the recorded versions apply to a base that has no configuration, and so has inherited
+    /// that of the head.
+    pub fn drop_inherited_versions(&self, project: &Project, configs: &mut Configs) {
+        if !project.is_base || !project.has_own_config || project.config_file.is_some() {
+            return;
+        }
+
+        // A version without a span is not from the head's file.
+        let is_inherited = |version: &mut Spanned<Version>| !version.span.is_none();
+        for (entrypoint, record) in &self.for_render.by_entrypoint {
+            let config = configs.of_mut(entrypoint);
+            if record.flux.is_some() {
+                config.flux_version.take_if(is_inherited);
+            }
+            if record.kubernetes.is_some() {
+                config.kube_version.take_if(is_inherited);
+                for entry in &mut config.entrypoints {
+                    entry.value.kube_version.take_if(is_inherited);
+                }
             }
         }
     }
@@ -152,6 +182,30 @@ impl Records {
             span: None,
         };
         messages.into_iter().map(notice).collect()
+    }
+}
+
+/// Renders the base with its own recorded versions where the head configures one. That is an
+/// upgrade, even if the change also edits or deletes the record.
+fn keep_replaced_versions(rendered: &mut ByEntrypoint, own: &ByEntrypoint, head: &Declarations) {
+    for (entrypoint, old) in own {
+        let settings = head.settings(entrypoint);
+        let mut configured = settings.kube_versions.iter();
+        let sets_kubernetes = old.kubernetes.is_some()
+            && configured.any(|(path, _)| path.is_empty() || path == entrypoint);
+        let sets_flux = old.flux.is_some() && settings.flux_version.is_some();
+        if !sets_kubernetes && !sets_flux {
+            continue;
+        }
+
+        let record = Arc::make_mut(rendered.entry(entrypoint.clone()).or_default());
+        record.entrypoint.clone_from(&old.entrypoint);
+        if sets_kubernetes {
+            record.kubernetes.clone_from(&old.kubernetes);
+        }
+        if sets_flux {
+            record.flux.clone_from(&old.flux);
+        }
     }
 }
 

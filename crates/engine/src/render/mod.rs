@@ -153,9 +153,10 @@ impl Project {
         let cache = options.cache.clone().unwrap_or_default();
         let mut records = Records::read(self, &cache)?;
         records.forget_roots(&options.deleted_roots);
-        configs.set_records(&records.for_render.by_entrypoint);
-
         let head_settings = self.head_declarations.as_ref().and_then(|it| it.versions());
+        configs.set_records(&records.for_render.by_entrypoint);
+        records.drop_inherited_versions(self, &mut configs);
+
         let own_settings: Vec<_> = configs
             .own
             .iter()

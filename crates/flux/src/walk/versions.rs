@@ -128,14 +128,16 @@ impl Walk<'_> {
 
     /// Returns the Kubernetes version with which charts are rendered.
     pub(super) fn kube_version(&self) -> String {
-        // A change that states the version for the first time does not upgrade the cluster.
-        let of_head = || {
-            self.workspace
-                .head_settings?
-                .kube_version(&self.entrypoint.path)
-        };
-        let specified = self.specified_kubernetes().or_else(of_head);
-        let specified = specified.or_else(|| self.recorded_kubernetes());
+        // A change that states the version for the first time does not upgrade the cluster, unless
+        // the record has another release.
+        let (recorded, release) = (self.recorded_kubernetes(), kubeapi::Release::parse);
+        let of_head = self
+            .workspace
+            .head_settings
+            .and_then(|head| head.kube_version(&self.entrypoint.path))
+            .filter(|new| recorded.is_none_or(|old| release(old) == release(new)));
+
+        let specified = self.specified_kubernetes().or(of_head).or(recorded);
         specified.map_or_else(|| self.versions().kubernetes.to_string(), str::to_owned)
     }
 

@@ -1,7 +1,8 @@
 //! The record of a cluster: its versions, APIs, schemas and roots, and changes that edit it.
 
-use engine::{RenderCache, RenderOptions, Snapshot};
-use review::{Policy, Verdict};
+use engine::{OpenOptions, Project, RenderCache, RenderOptions, Snapshot};
+use review::{Policy, Request, Verdict};
+use testkit::TempRepo;
 
 use crate::fixture::{
     SOURCE, automerge, claim, cluster, config, config_map, local_release, plain_review, repository,
@@ -277,4 +278,44 @@ fn a_record_that_covers_less_loses_no_object() {
     };
     with_apis("").assert(Verdict::Safe, false);
     with_apis("allApis: true").assert(Verdict::Unsafe, true);
+}
+
+#[test]
+fn a_first_configuration_is_compared_with_the_recorded_versions() {
+    let manifests = "apiVersion: flowcontrol.apiserver.k8s.io/v1beta3\nkind: FlowSchema\n\
+        metadata: {name: a}\nspec: {priorityLevelConfiguration: {name: exempt}}\n\
+        ---\napiVersion: source.toolkit.fluxcd.io/v1beta2\nkind: HelmRepository\n\
+        metadata: {name: old, namespace: default}\nspec: {interval: 1h, url: 'https://charts.example.org'}\n";
+    let repo = TempRepo::from_text(
+        &(repository(manifests) + &record("kubernetes: v1.31.4\nflux: v2.6.1")),
+    );
+    let base = repo.commit();
+
+    for (settings, fails) in [
+        ("{kubeVersion: '1.31', fluxVersion: '2.6'}", false),
+        ("kubeVersion: '1.33'", true),
+        (
+            "entrypoints: [{path: clusters/main, kubeVersion: '1.33'}]",
+            true,
+        ),
+        ("fluxVersion: '2.8'", true),
+    ] {
+        repo.write(".fluxlint.yaml", settings);
+        let head = Project::open(&OpenOptions::directory(repo.path())).unwrap();
+        let outcome = crate::fixture::run(&Request::against(head, &base).unwrap());
+        assert_eq!(outcome.fails, fails, "{settings}: {}", outcome.markdown);
+    }
+}
+
+#[test]
+fn configuring_another_version_than_the_recorded_one_is_an_upgrade() {
+    let old = record("kubernetes: v1.31.4");
+    let configure = |version: &str, new: &str| {
+        let config = config(&format!("kubeVersion: '{version}'"));
+        plain_review(&format!("{}«{old}|{new}{config}»", curious_chart()))
+    };
+
+    configure("1.31", &old).says("no cluster changes");
+    configure("1.33", &old).says("flux-system/shop");
+    configure("1.33", "").says("flux-system/shop");
 }
