@@ -1,7 +1,8 @@
 //! Evaluates each scenario that a change needs, and relates their records.
 //!
 //! Every scenario takes the same path through `evaluate`. A finding that only the base's settings
-//! produce is silenced by the change, and a scenario that fails is a gap.
+//! produce is silenced by the change, and a scenario that fails is a gap. An edit of a cluster's
+//! record silences no loss of data.
 
 use std::collections::BTreeSet;
 
@@ -85,7 +86,7 @@ fn add_base_settings(
     committed: &Evaluation,
     options: &RenderOptions<'_>,
     drafts: &mut Vec<Draft>,
-) -> Option<Evaluation> {
+) -> Vec<Evaluation> {
     for edit in edits.list() {
         drafts.push(Draft::general(Entry::SettingsEdit(edit)));
     }
@@ -120,9 +121,53 @@ fn add_base_settings(
         }
     }
 
-    let evaluation = evaluation.ok()?;
+    let Ok(evaluation) = evaluation else {
+        return Vec::new();
+    };
+    let unedited = evaluation.records(request);
+    let mut evaluations = vec![evaluation];
+
+    if edits.has_record() {
+        let known = Known::new(drafts);
+        if unedited.iter().any(|draft| known.lacks_loss(draft)) {
+            evaluations.extend(add_hidden_losses(request, committed, options, drafts));
+        }
+    }
+
     let knows_existing = undone.has_same_baseline && !undone.is_approximate;
-    relate(evaluation.records(request), knows_existing, drafts);
+    relate(unedited, knows_existing, drafts);
+    evaluations
+}
+
+/// Reports the losses of data that only an edit of a cluster's record hides. Refreshing a record is
+/// routine, whereas a suppression is deliberate, so the other settings stay as committed.
+fn add_hidden_losses(
+    request: &Request,
+    committed: &Evaluation,
+    options: &RenderOptions<'_>,
+    drafts: &mut Vec<Draft>,
+) -> Option<Evaluation> {
+    let mut revisions = committed.revisions.clone();
+    engine::internal::use_records_of(&mut revisions.head, &revisions.base);
+    let Ok(evaluation) = Evaluation::new(revisions, request, options) else {
+        let reason = "the change could not be reviewed with the records of the base, so its own may hide a loss of data";
+        drafts.push(unverified(
+            config::internal::record::DIRECTORY,
+            reason,
+            committed,
+        ));
+        return None;
+    };
+
+    let known = Known::new(drafts);
+    let mut losses = evaluation.records(request);
+    losses.retain(|draft| known.lacks_loss(draft));
+    if !losses.is_empty() {
+        let notice = "data is lost according to the base's record of the cluster; if that is out of date, merge the new record first";
+        drafts.push(Draft::general(Entry::Notice(notice.into())));
+    }
+
+    drafts.append(&mut losses);
     Some(evaluation)
 }
 
@@ -176,6 +221,14 @@ impl Known {
         }
 
         known
+    }
+
+    /// Whether a record of another scenario is a loss of data that is not reported.
+    fn lacks_loss(&self, draft: &Draft) -> bool {
+        let (Entry::Finding(item), Some(finding)) = (&draft.record.entry, &draft.finding) else {
+            return false;
+        };
+        item.loses_data() && !self.reports(&finding.id, finding.level)
     }
 
     /// Whether a finding is reported with at least the given severity.

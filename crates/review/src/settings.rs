@@ -200,6 +200,10 @@ impl EditedSettings {
         }
     }
 
+    pub fn has_record(&self) -> bool {
+        self.files.iter().any(|name| is_record(name))
+    }
+
     pub fn is_empty(&self) -> bool {
         self.files.is_empty() && self.comments.is_empty()
     }

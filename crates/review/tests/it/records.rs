@@ -5,8 +5,8 @@ use review::{Policy, Request, Verdict};
 use testkit::TempRepo;
 
 use crate::fixture::{
-    SOURCE, automerge, claim, cluster, config, config_map, local_release, plain_review, repository,
-    request, review, web,
+    SOURCE, accepting, automerge, claim, cluster, config, config_map, local_release, plain_review,
+    repository, request, review, web,
 };
 
 const PATH: &str = ".fluxlint/externals/clusters.main.lock";
@@ -318,4 +318,28 @@ fn configuring_another_version_than_the_recorded_one_is_an_upgrade() {
     configure("1.31", &old).says("no cluster changes");
     configure("1.33", &old).says("flux-system/shop");
     configure("1.33", "").says("flux-system/shop");
+}
+
+#[test]
+fn editing_the_record_accepts_no_loss() {
+    let old = record(&root("extra", "extra", ""));
+
+    for new in [old.replace("prune: true", "prune: false"), String::new()] {
+        let text = format!(
+            "{}=== extra/a.yaml\n{}«{}{old}|{new}»",
+            repository(&config_map("a", "")),
+            config_map("b", ""),
+            claim("data")
+        );
+        let outcome = plain_review(&text);
+        outcome.assert(Verdict::Unsafe, true).says("FL-D013");
+        assert!(!review(&text, accepting(Policy::default(), &outcome.words())).fails);
+
+        let with_rule_off = |rule: &str| {
+            let config = config(&format!("rules: {{{rule}: 'off'}}"));
+            plain_review(&format!("{text}«|{config}»"))
+        };
+        with_rule_off("FL-R002").assert(Verdict::Unsafe, true);
+        assert!(!with_rule_off("FL-D013").says("silences").fails);
+    }
 }
