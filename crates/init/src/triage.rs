@@ -36,7 +36,7 @@ impl<'a> Triage<'a> {
                         Scope::Defect | Scope::OtherBranch => &mut triage.defects,
                         Scope::Rebuild => &mut triage.rebuild_errors,
                         Scope::Unproven | Scope::Outside => &mut triage.doubts,
-                        Scope::Other => &mut triage.other_errors,
+                        Scope::Other | Scope::NotInRecord => &mut triage.other_errors,
                     },
                 };
 

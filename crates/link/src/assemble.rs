@@ -132,6 +132,7 @@ impl<'a> Linked<'a> {
                     })
                 },
             );
+        let given = given.without_absent_secrets(&exports);
 
         let (mut imports, mut declared, mut mentions) =
             (Vec::new(), FxHashMap::default(), Vec::new());

@@ -12,6 +12,7 @@ pub use crate::collect::kubelet::{Fault, Refusal, lacks_port};
 pub use crate::collect::preexisting::is_declarable;
 pub use crate::graph::events::graph_with_likely_edges;
 pub use crate::graph::order::Order;
+pub use crate::needs::assumptions::ONLY_DECLARED;
 pub use crate::needs::base::{Base, History};
 pub use crate::query::container::{Channel, Files, LinkedContainer, Setting};
 pub use crate::query::retry_budget::fails_installation;

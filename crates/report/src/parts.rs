@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
+use link::internal::ONLY_DECLARED;
 use lint::Severity;
 use lint::internal::Scope;
 
@@ -37,7 +38,7 @@ impl Part {
 
     pub fn of(similar: &SimilarFindings<'_>) -> Self {
         match similar.scope() {
-            Some(Scope::Other) | None => Part::Other,
+            Some(Scope::Other | Scope::NotInRecord) | None => Part::Other,
             Some(Scope::Outside) => Part::Outside,
             Some(Scope::Rebuild | Scope::Unproven) => Part::Rebuild,
             Some(Scope::OtherBranch) => Part::OtherBranch,
@@ -90,7 +91,39 @@ pub(crate) fn outside_table(report: &Report, verbose: bool) -> String {
         table.push('\n');
     }
 
-    table + "\n  `fluxlint externals` asks the cluster which of these exist\n"
+    let mut unrecorded = report
+        .entrypoints
+        .iter()
+        .filter(|it| !it.has_record)
+        .flat_map(|it| &it.findings)
+        .flat_map(|it| &it.members);
+    if unrecorded.any(|member| member.outside.is_some()) {
+        table + "\n  `fluxlint externals` asks the cluster which of these exist\n"
+    } else {
+        table
+            + "\n  the cluster's record does not cover these; refresh it, with the permission to list them\n"
+    }
+}
+
+/// Returns a line about the declarations that a cluster's record contradicts.
+pub(crate) fn only_declared(report: &Report) -> Option<String> {
+    let mut claims = Vec::new();
+    for entrypoint in &report.entrypoints {
+        let assumed = entrypoint.assumed_resources.iter();
+        for assumption in assumed.filter(|it| it.reason == ONLY_DECLARED) {
+            claims.push(match report.entrypoints.len() {
+                1 => assumption.claim.to_string(),
+                _ => format!("{} in `{}`", assumption.claim, entrypoint.name()),
+            });
+        }
+    }
+
+    let first = clean(claims.first()?);
+    let others = match claims.len() - 1 {
+        0 => String::new(),
+        more => format!(", and {more} more"),
+    };
+    Some(format!("assumed: {first}{others} ({ONLY_DECLARED})"))
 }
 
 /// States whether anything is broken on a running cluster, and what that answer rests on.
@@ -107,6 +140,19 @@ pub(crate) fn answer(report: &Report, groups: &[SimilarFindings<'_>], view: &Vie
 
     if groups.iter().any(|it| Part::of(it) == Part::OtherBranch) {
         return "running cluster: not known, because the clusters follow different branches".into();
+    }
+
+    // A pod may run without its pull secret, or with an empty variable, but that is no pass.
+    let lacking = groups
+        .iter()
+        .filter(|it| it.scope() == Some(Scope::NotInRecord));
+    let possible: usize = lacking.map(SimilarFindings::len).sum();
+    if possible > 0 {
+        let style = severity_style(Severity::Warning);
+        return format!(
+            "{style}running cluster: {}{style:#}, because its record lacks what Git refers to",
+            count(possible, "possible defect")
+        );
     }
 
     // The baseline may hide a defect.

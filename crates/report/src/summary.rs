@@ -40,10 +40,15 @@ pub(crate) struct Summary<'a> {
 }
 
 impl Summary<'_> {
-    /// Renders at most five lines.
+    /// Renders at most six lines.
     pub fn render(&self) -> String {
         let next = self.next().map(|next| format!("next: {next}"));
-        let mut lines = vec![self.not_checked(), self.fixable.clone(), next];
+        let mut lines = vec![
+            parts::only_declared(self.report),
+            self.not_checked(),
+            self.fixable.clone(),
+            next,
+        ];
         match self.view.exit {
             Some(exit) => {
                 let answer = parts::answer(self.report, self.groups, self.view);

@@ -153,6 +153,20 @@ impl<'a> Links<'a> {
         let Target {
             group, kind, name, ..
         } = target;
+
+        // The catalog has the classes of many products, and a record shows which are installed.
+        // Kubernetes reserves the prefix `system-` for its own PriorityClasses.
+        if matches!(
+            kind.as_str(),
+            "StorageClass" | "PriorityClass" | "RuntimeClass"
+        ) && !name.starts_with("system-")
+            && self
+                .surroundings
+                .confirm(Question::IsRecorded(group.clone(), kind.clone()))
+        {
+            return false;
+        }
+
         let catalog = self.surroundings.catalog();
         let namespace = target.namespace.as_deref().unwrap_or_default();
         // The table would take a platform's `premium-rwo` for a typo of Git's `premium-rwx`.

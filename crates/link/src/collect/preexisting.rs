@@ -9,6 +9,7 @@ use ecow::EcoString;
 use model::{Artifact, Component, RenderedEntrypoint};
 use rustc_hash::FxHashSet;
 
+use crate::collect::exports::Exports;
 use crate::collect::recorded::{InRecord, Recorded};
 use crate::types::{
     ClusterResourceRef, EvidenceLocation, ResourceRef, component_key, core_object, is_custom,
@@ -89,6 +90,17 @@ impl<'a> Preexisting<'a> {
             catalog,
             platforms: OnceLock::new(),
         }
+    }
+
+    /// Stops presuming the Secrets of the root source that neither the record nor Git has.
+    pub(crate) fn without_absent_secrets(mut self, exports: &Exports) -> Self {
+        self.bootstrap.retain(|item| {
+            let resource = ClusterResourceRef::new("", item.clone());
+            item.kind() != "Secret"
+                || !self.recorded.lacks(&resource)
+                || !exports.producers(&resource).is_empty()
+        });
+        self
     }
 
     /// Whether a resource exists before Flux applies anything.

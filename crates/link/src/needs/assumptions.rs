@@ -6,8 +6,12 @@ use ecow::{EcoString, eco_format};
 
 use crate::lookup::linked::Linked;
 use crate::types::{
-    Assumption, ClusterResourceRef, EdgeKind, Event, Need, ProviderEvidence, Reason,
+    Assumption, AssumptionBasis, ClusterResourceRef, EdgeKind, Event, Import, Need,
+    ProviderEvidence, Reason,
 };
+
+/// The reason of an assumption that only a declaration supports, against the cluster's record.
+pub const ONLY_DECLARED: &str = "declared under `externals`, but absent from the cluster's record";
 
 impl Linked<'_> {
     /// Returns the assumptions of the analysis, weakest evidence first.
@@ -88,10 +92,33 @@ impl Linked<'_> {
                 && let Some(assumption) = listed.get_mut(&(evidence.basis, claim(&import.place)))
             {
                 assumption.imports.push(index);
+            } else if self.is_only_declared(import) {
+                let evidence = AssumptionBasis::Bootstrap.because(ONLY_DECLARED, import.span);
+                let claim = claim(&import.place);
+                listed
+                    .entry((evidence.basis, claim.clone()))
+                    .or_insert_with(|| assumption(Some(&import.place), claim, &evidence))
+                    .imports
+                    .push(index);
             }
         }
 
         listed.into_values().collect()
+    }
+
+    /// Whether `externals` satisfies an import that neither the record nor Git does.
+    fn is_only_declared(&self, import: &Import) -> bool {
+        let (given, resource) = (&self.given, &import.place);
+
+        !self.config.strict
+            && given.recorded.lacks(resource)
+            && given.is_declared(resource)
+            && !given.has_bootstrap(resource)
+            && !given.recorded.has_schema(resource)
+            && !resource.item.is_undecided()
+            && self.exports.producers(resource).is_empty()
+            && self.is_checked(import)
+            && !self.is_missing(import)
     }
 }
 

@@ -35,6 +35,28 @@ impl Linked<'_> {
             && !candidates.any(|other| self.is_chart(*other) && self.chart_suggests(*other, need))
     }
 
+    /// Whether unavailable charts may create a resource, but nothing except a namespace suggests it.
+    pub(crate) fn has_only_unrelated_charts(&self, need: Need<'_>) -> bool {
+        // A word for the kind does not relate `cluster-secrets` to the chart `sealed-secrets`.
+        let kind = need.item.kind().to_lowercase();
+        let distinctive = words(need.name).filter(|word| word.trim_end_matches('s') != kind);
+        let name = Vec::from_iter(distinctive).join("-");
+
+        let is_unrelated = |at: usize| {
+            self.is_chart(at)
+                && !self.chart_suggests(
+                    at,
+                    Need {
+                        name: &name,
+                        ..need
+                    },
+                )
+                && !self.values(at).is_some_and(|it| gives_name(it, need.name))
+        };
+        let mut providers = self.unavailable_providers(need).peekable();
+        providers.peek().is_some() && providers.all(is_unrelated)
+    }
+
     fn is_chart(&self, at: usize) -> bool {
         self.world.components[at].key.kind.installs_chart()
     }

@@ -4,6 +4,7 @@
 //!
 //! 1. [`Linked::explain_absence`] finds evidence for a provider, or else the kind of [`Gap`].
 //! 2. [`Linked::reconsider_for_new_need`] drops evidence that is too weak for what a change adds.
+//!    For other needs, [`Linked::reconsider_with_record`] drops what is too weak beside a record.
 //! 3. [`Linked::assess`] decides whether a gap is an error.
 //!
 //! What the cluster's record lists is resolved before this table. For what it lacks,
@@ -11,10 +12,12 @@
 
 use std::collections::BTreeMap;
 
-use model::State;
+use ecow::eco_format;
+use model::{Object, State};
 use rustc_hash::FxHashMap;
 
 use crate::collect::recorded::InRecord;
+use crate::lookup::component_index::words;
 use crate::lookup::linked::Linked;
 use crate::lookup::providers::Providers;
 use crate::needs::base::{History, InBase};
@@ -99,7 +102,14 @@ impl Linked<'_> {
                 needed_from_outside: needed_from_outside[&family(need)],
             };
 
-            match explanation.and_then(|evidence| self.reconsider_for_new_need(&case, evidence)) {
+            let explanation = explanation.and_then(|evidence| {
+                if case.is_added {
+                    self.reconsider_for_new_need(&case, evidence)
+                } else {
+                    self.reconsider_with_record(&case, evidence)
+                }
+            });
+            match explanation {
                 Ok(evidence) => self.record_assumed(&case, evidence, &mut decisions),
                 Err(gap) => self.record_missing(&case, gap, &mut decisions),
             }
@@ -238,10 +248,39 @@ impl Linked<'_> {
             (likely.basis == AssumptionBasis::Operator)
                 .then_some(Doubt::NewerThanRecord(likely.reason))
         };
-        operator().or_else(|| {
-            self.doubt(need, false)
-                .filter(|it| *it != Doubt::OutsideOperator)
-        })
+        operator()
+            .or_else(|| self.installer_of_class(need))
+            .or_else(|| {
+                self.doubt(need, false)
+                    .filter(|it| *it != Doubt::OutsideOperator)
+            })
+    }
+
+    /// Looks for the workload of a product that creates a well-known class once it runs.
+    fn installer_of_class(&self, need: Need<'_>) -> Option<Doubt> {
+        let (group, kind) = (need.item.object_group()?, need.item.kind());
+        if !self
+            .exports
+            .catalog
+            .lists_preexisting(group, kind, "", need.name)
+        {
+            return None;
+        }
+
+        let product = words(need.name).next()?;
+        let runs_product = |object: &Object| {
+            let identity = &object.identity;
+            identity.group == "apps"
+                && (identity.name.contains(product) || identity.namespace.contains(product))
+        };
+        let mut components = self.world.components.iter();
+        let installer = components.find(|it| {
+            it.cluster == need.cluster && it.objects().iter().any(|it| runs_product(it))
+        })?;
+        Some(Doubt::NewerThanRecord(eco_format!(
+            "`{}` is a likely provider",
+            installer.key
+        )))
     }
 
     /// Returns a release without rendered objects, if only the record makes the absence of a CRD,
@@ -318,13 +357,22 @@ impl Linked<'_> {
         self.slip_outside_git(need)
     }
 
+    /// Keeps an unrelated chart from hiding what the record lacks. The chart remains a doubt,
+    /// because a record omits what Flux applies.
+    fn reconsider_with_record(&self, case: &Case<'_>, evidence: ProviderEvidence) -> Explanation {
+        if evidence.is_guess
+            && evidence.producer.is_some()
+            && self.is_absent_from_record(case.need, &case.in_base)
+            && self.has_only_unrelated_charts(case.need)
+        {
+            return Err(Gap::Unexplained);
+        }
+        Ok(evidence)
+    }
+
     /// Holds evidence to a higher standard if the change adds the need. A running cluster shows
     /// that its needs are met somehow, but nothing shows that for a new one.
     fn reconsider_for_new_need(&self, case: &Case<'_>, evidence: ProviderEvidence) -> Explanation {
-        if !case.is_added {
-            return Ok(evidence);
-        }
-
         // A chart creates the ServiceAccounts of its own pods, and names them after itself.
         if evidence.is_guess
             && let Some(producer) = evidence.producer

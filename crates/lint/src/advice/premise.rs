@@ -92,9 +92,24 @@ impl FindingBuilder<'_, '_> {
             .into_iter()
             .any(|it| internal::rests_on_record(linked, it))
         {
-            return self.absence(Some(Absence::Proven)).detail(REFRESH_RECORD);
+            return self
+                .absence(Some(Absence::NotInRecord))
+                .detail(REFRESH_RECORD);
         }
         self
+    }
+
+    /// Says how to declare a further key of a Secret that Git defines, because refreshing the
+    /// cluster's record would not add it. Call it after [`Self::help`], which it extends.
+    pub(crate) fn declarable_key(self, source: &link::ClusterResourceRef) -> Self {
+        let linked = self.linked();
+        let is_omitted = source.item.kind() == "Secret"
+            && model::internal::record(linked.world).is_some()
+            && !internal::rests_on_record(linked, source);
+
+        self.extend_help(is_omitted.then(|| {
+            "If the key is added outside Git, list it in the Secret's `keys` under `externals.secrets`".into()
+        }))
     }
 
     /// Downgrades an error to a warning, with a note, if one of `imports` is assumed to exist.
@@ -256,10 +271,10 @@ fn absence(
 ) -> Absence {
     let resource = &import.place;
     match missing.gap {
+        _ if missing.is_absent_from_record => Absence::NotInRecord,
         Gap::Removed(..) | Gap::Slip(Slip::Typo(_) | Slip::Kind(_)) => Absence::Proven,
         // People create namespaces and Secrets by hand, but hardly ever Flux's own objects.
         _ if resource.item.is_flux() && missing.is_error => Absence::Proven,
-        _ if missing.is_absent_from_record && missing.doubt.is_none() => Absence::Proven,
         Gap::Slip(_) => Absence::Suspicious,
         _ if is_suspicious
             || resource.item.is_flux()

@@ -224,6 +224,7 @@ fn report(
         report = report.hindrance(failure);
     } else if let Some(key) = first.part {
         report = report
+            .declarable_key(target)
             .withheld(internal::withheld_key(linked, target, &key.name).as_ref())
             .keys_of([target]);
     }

@@ -8,6 +8,8 @@ use link::ResourceRef;
 pub(crate) enum Absence {
     /// A running cluster lacks it too.
     Proven,
+    /// The cluster's record lacks it. If Git may still provide it, the finding is a warning.
+    NotInRecord,
     /// Git suggests a mistake, but someone may have created it by hand.
     Suspicious,
     /// Git only shows that something else must create it.

@@ -15,6 +15,8 @@ pub enum Scope {
     Outside,
     /// Any other warning or note, or a violation of the user's own requirements.
     Other,
+    /// A warning about something that the cluster's record lacks.
+    NotInRecord,
     /// A problem that only an empty cluster has.
     Rebuild,
     /// An error about something that an empty cluster lacks, and that a running one may have.
@@ -54,6 +56,9 @@ fn of_member(finding: &Finding, member: &Member) -> Scope {
     if finding.severity < Severity::Error {
         return match absence {
             Some(Absence::Outside(_)) => Scope::Outside,
+            Some(Absence::NotInRecord) if finding.severity == Severity::Warning => {
+                Scope::NotInRecord
+            }
             _ => Scope::Other,
         };
     }
@@ -61,10 +66,11 @@ fn of_member(finding: &Finding, member: &Member) -> Scope {
     match absence {
         Some(Absence::Suspicious | Absence::Outside(_)) => Scope::Unproven,
         // A configured severity states a preference, and adds no evidence.
+        Some(Absence::NotInRecord) if record::is_raised(member) => Scope::NotInRecord,
         _ if record::is_raised(member) => Scope::Other,
         None if properties.blocking == Blocking::EmptyCluster || finding.external.is_some() => {
             Scope::Unproven
         }
-        Some(Absence::Proven) | None => Scope::Defect,
+        Some(Absence::Proven | Absence::NotInRecord) | None => Scope::Defect,
     }
 }

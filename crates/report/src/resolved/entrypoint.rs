@@ -41,6 +41,8 @@ pub(crate) struct Entrypoint {
     pub has_unfetched: bool,
     /// Whether the root source follows `main` or `master`, if Git shows its branch.
     pub follows_main: Option<bool>,
+    /// Whether `fluxlint externals` has recorded its cluster.
+    pub has_record: bool,
 }
 
 /// A component without its objects.
@@ -153,6 +155,7 @@ impl Entrypoint {
             externals: result.externals,
             unused_externals: unused.map(|it| notice(&it.what, it.span)).collect(),
             suppressed: result.left_out,
+            has_record: model::internal::record(rendered).is_some(),
             follows_main: root_branch(rendered).map(|it| matches!(it, "main" | "master")),
             has_unfetched: result.findings.iter().any(lint::internal::is_unfetched)
                 || unfetched(rendered).any(|it| it.error.cause != FetchCause::NotRequested),

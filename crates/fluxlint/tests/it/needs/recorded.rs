@@ -123,7 +123,8 @@ fn the_record_replaces_guesses_only_within_its_scope() {
 #[test]
 fn git_may_provide_what_the_record_lacks() {
     for (provider, expected) in [
-        (release("flux-system/cache"), &[][..]),
+        (release("flux-system/login-server"), &[][..]),
+        (release("flux-system/cache"), &["warning FL-R001"]),
         (remote("platform"), &["warning FL-R001"]),
         (
             object("a.io/v1", "Database", "flux-system/login", ""),
@@ -251,4 +252,152 @@ fn a_recorded_object_does_not_excuse_deleting_its_producer() {
         let found = findings(&repo, BASE)[0].to_string();
         assert!(found.contains("this change deletes it"), "{found}");
     }
+}
+
+#[track_caller]
+fn assert_prints(repo: &TempRepo, phrase: &str, is_expected: bool) {
+    let text = run(repo, &["check"]);
+    let unwrapped = Vec::from_iter(text.split_whitespace()).join(" ");
+    assert_eq!(unwrapped.contains(phrase), is_expected, "{phrase}: {text}");
+}
+
+#[test]
+fn an_unrelated_chart_does_not_hide_absent_variables() {
+    let repo = cluster(&core("Namespace", "shop"));
+    let fields = "postBuild: {substituteFrom: [{kind: Secret, name: site-secrets}]}";
+    repo.write("cluster/shop.yaml", kustomization("shop", fields));
+    repo.write("cluster/tool.yaml", release("flux-system/sealed-secrets"));
+    assert_finds(&repo, &[], &[]);
+
+    record_secrets(&repo, "");
+    assert_finds(&repo, &[], &["warning FL-S002"]);
+    assert_prints(&repo, "running cluster: 1 possible defect", true);
+}
+
+#[test]
+fn the_secret_of_the_root_source_is_in_the_record_or_in_git() {
+    for field in ["secretRef", "proxySecretRef"] {
+        let repo = cluster(&core("Namespace", "shop"));
+        repo.write(
+            "cluster/flux-system/gotk-sync.yaml",
+            format!("{ROOT}  {field}: {{name: login}}\n"),
+        );
+        assert_finds(&repo, &[], &[]);
+        record_secrets(
+            &repo,
+            "flux-system/login: {keys: [address, password, username]}",
+        );
+        assert_finds(&repo, &[], &[]);
+        record_secrets(&repo, SITE);
+        assert_finds(&repo, &[], &["error FL-R014"]);
+
+        let data = "stringData: {address: 'http://proxy.example.org', username: a, password: b}";
+        repo.write(
+            "shop/all.yaml",
+            object("v1", "Secret", "flux-system/login", data),
+        );
+        assert_finds(&repo, &["--only", "FL-R014,FL-G002"], &[]);
+    }
+}
+
+#[test]
+fn a_declaration_that_the_record_contradicts_is_named() {
+    let line = "assumed: Secret `flux-system/site` exists (declared under `externals`, but absent";
+    for externals in [
+        "secrets: [{namespace: flux-system, name: site}]",
+        "objects: [{kind: Secret, namespace: '*', name: 's*'}]",
+    ] {
+        let repo = cluster(&reader("flux-system/web", "secretRef", "site"));
+        repo.write(".fluxlint.yaml", format!("externals: {{{externals}}}"));
+        assert_prints(&repo, line, false);
+        record_secrets(&repo, SITE);
+        assert_prints(&repo, line, false);
+
+        record_secrets(&repo, "");
+        assert_prints(&repo, line, true);
+        assert_finds(&repo, &[], &[]);
+
+        repo.write("shop/site.yaml", core("Secret", "flux-system/site"));
+        assert_prints(&repo, line, false);
+    }
+}
+
+#[test]
+fn a_well_known_class_needs_its_product() {
+    let claim = "spec: {accessModes: [ReadWriteOnce], storageClassName: longhorn, resources: {requests: {storage: 1Gi}}}";
+    let workload = |path: &str, class: &str| {
+        reader(path, "configMapRef", "kube-root-ca.crt").replace(
+            "containers:",
+            &format!("priorityClassName: {class}, containers:"),
+        )
+    };
+    for (manifest, installer) in [
+        (
+            object("v1", "PersistentVolumeClaim", "default/a", claim),
+            "default/longhorn-manager",
+        ),
+        (
+            workload("default/a", "kubevirt-cluster-critical"),
+            "default/kubevirt",
+        ),
+    ] {
+        let (repo, only) = (cluster(&manifest), &["--only", "FL-R030"]);
+        assert_finds(&repo, only, &[]);
+        record(
+            &repo,
+            "kinds: {StorageClass.storage.k8s.io: {listed: [''], objects: {}}, \
+             PriorityClass.scheduling.k8s.io: {listed: [''], objects: {}}}",
+        );
+        assert_finds(&repo, only, &["error FL-R030"]);
+
+        repo.write(
+            "cluster/product.yaml",
+            workload(installer, "system-node-critical"),
+        );
+        assert_finds(&repo, only, &["warning FL-R030"]);
+    }
+}
+
+#[test]
+fn a_warning_that_the_record_supports_is_a_possible_defect() {
+    let pulling = reader("flux-system/web", "secretRef", "site").replace(
+        "containers:",
+        "imagePullSecrets: [{name: registry}], containers:",
+    );
+    let repo = cluster(&pulling);
+    repo.write(".fluxlint.yaml", "fluxVersion: '2.8'");
+    read_key(&repo, "FL-S001", "token");
+    assert_prints(&repo, "possible defect", false);
+
+    record_secrets(&repo, SITE);
+    assert_prints(&repo, "running cluster: 2 possible defects", true);
+}
+
+#[test]
+fn the_table_says_what_an_existing_record_does_not_cover() {
+    let repo = cluster(&reader("default/web", "secretRef", "login"));
+    assert_prints(&repo, "asks the cluster", true);
+
+    record_secrets(&repo, SITE);
+    assert_prints(&repo, "asks the cluster", false);
+    assert_prints(&repo, "record does not cover these", true);
+}
+
+#[test]
+fn a_key_that_is_added_to_a_secret_in_git_can_be_declared() {
+    let repo = cluster(&object(
+        "v1",
+        "Secret",
+        "flux-system/site",
+        "stringData: {user: a}",
+    ));
+    read_key(&repo, "FL-R001", "password");
+    record_secrets(&repo, "");
+    assert_prints(&repo, "If the key is added outside Git", true);
+
+    repo.write(
+        ".fluxlint.yaml",
+        "externals: {secrets: [{namespace: flux-system, name: site, keys: [password]}]}",
+    );
+    assert_finds(&repo, &["--only", "FL-R001"], &[]);
 }

@@ -90,6 +90,8 @@ struct Entrypoint {
     has_unfetched: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     follows_main: Option<bool>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_record: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -122,6 +122,7 @@ impl Recorder<'_> {
             suppressed: saturated(entrypoint.suppressed),
             has_unfetched: entrypoint.has_unfetched,
             follows_main: entrypoint.follows_main,
+            has_record: entrypoint.has_record,
         }
     }
 

@@ -261,6 +261,7 @@ impl Positions {
             suppressed: stored.suppressed as usize,
             has_unfetched: stored.has_unfetched,
             follows_main: stored.follows_main,
+            has_record: stored.has_record,
         })
     }
 
