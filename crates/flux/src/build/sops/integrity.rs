@@ -241,11 +241,13 @@ pub(super) fn merged_value(object: &Node, sources: &SourceMap) -> Option<Damage>
         }
     });
 
-    let own = object.path(&["sops", "mac"])?.span.file;
+    // Each inline patch is a virtual file, but those of one kustomization can belong together.
+    let file_of = |node: &Node| sources.resolve(node.span).unwrap_or(node.span).file;
+    let own = file_of(object.path(&["sops", "mac"])?);
     let mut is_foreign = FxHashMap::default();
     let mut found = None;
     object.each_scalar(&mut |path, value| {
-        let file = value.span.file;
+        let file = file_of(value);
         let lacks_key = || {
             let text = sources.get(file).map(|file| file.text.clone());
             text.is_some_and(|text| !data_keys.iter().any(|key| text.contains(key)))
