@@ -12,7 +12,8 @@ use crate::entrypoint::file_graph::{FileGraph, Link};
 use crate::entrypoint::own_repository::path_of;
 use crate::entrypoint::scan::{Scan, SyncConfig, yaml_files};
 use crate::entrypoint::{
-    BootstrapOrigin, Entrypoint, instances, namespace, provisioned, reading, siblings, sourceignore,
+    BootstrapOrigin, Entrypoint, instances, namespace, overlays, provisioned, reading, siblings,
+    sourceignore,
 };
 use crate::heuristics::layout;
 use crate::repository::provisioning::Provisioning;
@@ -127,6 +128,7 @@ impl Discovery<'_> {
     fn complete_roots(&self, entrypoints: &mut [Entrypoint]) {
         let manual = ManualRoots::new(&self.graph);
         for entrypoint in entrypoints.iter_mut() {
+            overlays::patch_unlisted_root(&self.graph, entrypoint);
             namespace::settle_root(&self.graph, entrypoint);
             match self.configured_files(&entrypoint.path) {
                 [] => manual.adopt(entrypoint),

@@ -1,5 +1,4 @@
-//! Bootstraps that share a `gotk-sync.yaml` without a path. Each cluster's overlay patches in
-//! the path.
+//! Overlays that patch a `gotk-sync.yaml`, for example to give each cluster its own path.
 
 use std::sync::Arc;
 
@@ -9,7 +8,10 @@ use kustomize::kustomization::Kustomization;
 use model::Object;
 use vfs::Kind;
 
+use crate::entrypoint::file_graph::{FileGraph, Link};
 use crate::entrypoint::scan::{SyncConfig, gotk_sync};
+use crate::entrypoint::{BootstrapOrigin, Entrypoint};
+use crate::heuristics::layout;
 
 /// Returns a bootstrap for each overlay that includes `base` and sets its path.
 pub(crate) fn find(documents: &Documents, base: &SyncConfig) -> Vec<SyncConfig> {
@@ -18,6 +20,35 @@ pub(crate) fn find(documents: &Documents, base: &SyncConfig) -> Vec<SyncConfig> 
         .filter(|dir| includes(documents, dir, &base.file))
         .filter_map(|dir| overlay(documents, dir, base))
         .collect()
+}
+
+/// Applies the patches beside a `gotk-sync.yaml` to a root that does not include that file.
+/// `flux bootstrap` builds the directory, so they reach the cluster all the same.
+pub(super) fn patch_unlisted_root(graph: &FileGraph<'_>, entrypoint: &mut Entrypoint) {
+    let bootstrap = &mut entrypoint.bootstrap;
+    let is_own = |sync: &&SyncConfig| {
+        sync.origin == BootstrapOrigin::GotkSync
+            && Arc::ptr_eq(&sync.kustomization, &bootstrap.kustomization)
+    };
+    let Some(sync) = graph.scan.syncs.iter().find(is_own) else {
+        return;
+    };
+
+    let directory = EcoString::from(layout::parent(&sync.file));
+    let has_patches = kustomization(graph.documents, &directory)
+        .is_some_and(|file| !file.patches.is_empty() || !file.patches_strategic_merge.is_empty());
+    if !has_patches {
+        return;
+    }
+
+    // A root that includes its manifest gets the patches from its own build.
+    let included = graph.reach([entrypoint.path.clone()], Link::Includes);
+    if !included.contains(&graph.id(&sync.file))
+        && let Some(patched) = overlay(graph.documents, &directory, sync)
+        && patched.path == sync.path
+    {
+        bootstrap.kustomization = patched.kustomization;
+    }
 }
 
 /// Returns the directories whose `resources` include the directory `base`.

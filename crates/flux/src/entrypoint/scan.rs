@@ -58,8 +58,8 @@ pub(crate) struct SyncConfig {
     /// The repository directory at the root of its artifact; empty for the whole repository.
     pub directory: EcoString,
     stale_path: Option<EcoString>,
-    origin: BootstrapOrigin,
-    kustomization: Arc<Object>,
+    pub origin: BootstrapOrigin,
+    pub kustomization: Arc<Object>,
     other_roots: Vec<OtherRoot>,
     source: Vec<Arc<Object>>,
     version: Option<EcoString>,

@@ -143,3 +143,25 @@ fn without_decryption_only_encrypted_data_fails_to_apply() {
         .says("applies the ciphertext");
     assert!(!outcome.markdown.contains("fails to apply"));
 }
+
+#[test]
+fn a_root_that_omits_its_own_manifest_has_the_patches_of_its_bootstrap() {
+    let review = |field: &str, value: &str, objects: &str| {
+        let files = root("", objects).replace("root.yaml", "flux-system/gotk-sync.yaml");
+        let lists = format!(
+            "=== clusters/main/kustomization.yaml\nresources: [apps.yaml, own.yaml]\n\
+             === clusters/main/flux-system/kustomization.yaml\nresources: [gotk-sync.yaml]\n\
+             patches:\n- target: {{kind: Kustomization}}\n  \
+             patch: '- {{op: add, path: /spec/{field}, value: {value}}}'\n"
+        );
+        plain_review(&(settings("2.9") + &lists + &files))
+    };
+
+    let (secret, key) = (
+        new_secret("stringData"),
+        "{provider: sops, secretRef: {name: key}}",
+    );
+    review("decryption", key, &secret).assert(Verdict::Safe, false);
+    review("postBuild", "{substitute: {TAG: v2}}", &new_tag()).assert(Verdict::Safe, false);
+    review("timeout", "1m", &secret).assert(Verdict::Unsafe, true);
+}
