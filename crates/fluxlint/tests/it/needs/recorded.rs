@@ -296,7 +296,7 @@ fn the_secret_of_the_root_source_is_in_the_record_or_in_git() {
             "shop/all.yaml",
             object("v1", "Secret", "flux-system/login", data),
         );
-        assert_finds(&repo, &["--only", "FL-R014,FL-G002"], &[]);
+        assert_finds(&repo, &["--only", "FL-R014", "--only", "FL-G002"], &[]);
     }
 }
 
