@@ -20,8 +20,9 @@ impl Walk<'_> {
             slot.parents.clear();
         }
 
+        let settings = self.workspace.settings_of(&self.entrypoint.path);
         self.hints = FluxHints {
-            version: self.workspace.settings.flux_version.clone(),
+            version: settings.flux_version.clone(),
             strict: self.workspace.settings.strict_substitution,
         };
 

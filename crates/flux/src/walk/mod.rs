@@ -141,7 +141,7 @@ pub struct WalkOptions<'a> {
     pub compared_secrets: Option<&'a BTreeSet<ComponentKey>>,
     /// Whether a root's manifest declares it even if it looks like a template or an add-on.
     pub is_comparison: bool,
-    /// The entrypoints whose externals and `repo_source` differ from the shared settings.
+    /// The entrypoints whose versions, externals and `repo_source` differ from the shared settings.
     pub entrypoints: &'a [(EcoString, Settings)],
     /// The files that the configuration names as the roots of each entrypoint.
     pub roots: &'a [(EcoString, Vec<EcoString>)],

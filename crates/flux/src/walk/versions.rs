@@ -37,7 +37,8 @@ impl Walk<'_> {
     /// Takes the Flux version from ranges, charts and images, unless something more exact names it.
     /// `installers` has the values of the unrendered releases.
     pub(super) fn resolve_flux_version(&mut self, mut installers: Installers) {
-        if self.workspace.settings.flux_version.is_some() {
+        let settings = self.workspace.settings_of(&self.entrypoint.path);
+        if settings.flux_version.is_some() {
             return;
         }
 
@@ -142,7 +143,8 @@ impl Walk<'_> {
     }
 
     fn specified_kubernetes(&self) -> Option<&str> {
-        let configured = self.workspace.settings.kube_version(&self.entrypoint.path);
+        let settings = self.workspace.settings_of(&self.entrypoint.path);
+        let configured = settings.kube_version(&self.entrypoint.path);
         configured.or_else(|| Some(self.detected_kubernetes()?.version.as_str()))
     }
 

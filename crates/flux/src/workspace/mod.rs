@@ -504,7 +504,7 @@ impl<'a> Workspace<'a> {
         })
     }
 
-    /// Returns the settings with the externals and the `repo_source` of an entrypoint.
+    /// Returns the settings with the versions, the externals and the `repo_source` of an entrypoint.
     pub fn settings_of(&self, entrypoint: &str) -> &'a Settings {
         let mut all = self.entrypoint_settings.iter();
         all.find(|(path, _)| path == entrypoint)

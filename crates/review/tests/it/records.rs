@@ -315,7 +315,7 @@ fn configuring_another_version_than_the_recorded_one_is_an_upgrade() {
         plain_review(&format!("{}«{old}|{new}{config}»", curious_chart()))
     };
 
-    configure("1.31", &old).says("no cluster changes");
+    configure("1.31", &old).says("no object changes");
     configure("1.33", &old).says("flux-system/shop");
     configure("1.33", "").says("flux-system/shop");
 }
