@@ -98,7 +98,8 @@ pub mod internal {
         Address, ComponentFiles, FileLog, Listings, LocalCopy, Publication, publications,
     };
     pub use crate::repository::mount::{mount, unlisted};
-    pub use crate::repository::tenant::{TENANT_DIRECTORY, Tenant, TenantUse, tenant_path};
+    pub use crate::repository::tenant::{TENANT_DIRECTORY, TenantUse, tenant_path};
+    pub use crate::repository::tenant_names::Tenant;
     pub use crate::walk::{EarlierBuild, StandIns, WalkOptions, render_with, with_new_addresses};
     pub use model::internal::{FetchCause, FetchError};
 

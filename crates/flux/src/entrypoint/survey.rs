@@ -149,7 +149,8 @@ impl Survey {
             &repository.texts,
             &reached,
             settings.partial,
-            &workspace,
+            &workspace.summaries,
+            workspace.tenant.is_some(),
             &mut all,
         );
         if let (Ok(documents), false) = (workspace.repository(), settings.partial) {

@@ -8,4 +8,5 @@ pub(crate) mod helmfile;
 pub(crate) mod mount;
 pub(crate) mod provisioning;
 pub(crate) mod tenant;
+pub(crate) mod tenant_names;
 pub(crate) mod unreached;

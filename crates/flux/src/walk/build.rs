@@ -18,7 +18,8 @@ use crate::inputs::mirror::{
 use crate::objects::apis;
 use crate::objects::values::ValuesSource;
 use crate::repository::files::Reads;
-use crate::repository::tenant::{TENANT_DIRECTORY, Tenant};
+use crate::repository::tenant::TENANT_DIRECTORY;
+use crate::repository::tenant_names::Tenant;
 use crate::support::usage::Usage;
 use crate::walk::helm_release::{self, ReleaseState};
 use crate::walk::plan::{ComponentInputs, KustomizationInputs};

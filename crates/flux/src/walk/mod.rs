@@ -53,7 +53,7 @@ use crate::inputs::records::Records;
 use crate::release::compose::effects::{Charts, LiveReleases};
 use crate::repository::build_inputs::BuildInputs;
 use crate::repository::files::FileLog;
-use crate::repository::tenant::Tenant;
+use crate::repository::tenant_names::Tenant;
 use crate::repository::{evidence, helmfile, unreached};
 use crate::walk::fixpoint::Walk;
 use crate::workspace::Workspace;
@@ -307,7 +307,8 @@ fn render_workspace(
         &source_map,
         &reached,
         settings.partial,
-        &workspace,
+        &workspace.summaries,
+        workspace.tenant.is_some(),
         &mut worlds,
     );
 

@@ -27,7 +27,7 @@ use crate::objects::source::definition::{FileFilter, IgnoreRules};
 use crate::release::chart::{self, ChartCache, ChartRequest, LazyChart, LoadError};
 use crate::release::compose::effects::{LiveReleases, ReleaseLog};
 use crate::repository::files::{FileLog, Reads};
-use crate::repository::tenant::Tenant;
+use crate::repository::tenant_names::Tenant;
 use crate::support::memo::lock;
 use crate::support::usage::UsageLog;
 use crate::workspace::submodules::Incomplete;

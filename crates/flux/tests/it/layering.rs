@@ -14,6 +14,7 @@ const LAYERS: &[&str] = &[
     "extract",
     "workspace",
     "repository::provisioning",
+    "repository::tenant_names",
     "repository::files",
     "repository::evidence",
     "repository::unreached",

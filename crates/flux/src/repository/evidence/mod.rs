@@ -24,7 +24,6 @@ use crate::objects::spec::KUSTOMIZE_GROUP;
 use crate::repository::build_inputs::{BuildInputs, is_yaml};
 use crate::repository::tenant::tenant_path;
 use crate::repository::unreached::common_prefix_len;
-use crate::workspace::Workspace;
 use paths::{Layout, Role};
 
 /// Size in bytes above which a file is not searched.
@@ -40,13 +39,14 @@ pub(crate) fn record(
     source_map: &SourceMap,
     reached: &FxHashSet<EcoString>,
     partial: bool,
-    workspace: &Workspace<'_>,
+    summaries: &Summaries,
+    has_tenant: bool,
     entrypoints: &mut [RenderedEntrypoint],
 ) {
     let search = Search {
         layout: Layout::new(tree, reached, partial),
         documents: Arc::new(Documents::new(tree.clone(), SourceMap::new())),
-        summaries: &workspace.summaries,
+        summaries,
     };
     let mut found: Vec<Found> = search
         .layout
@@ -56,7 +56,7 @@ pub(crate) fn record(
         .collect();
 
     // A tenant does not bootstrap the cluster, and could excuse any missing object with a script.
-    if workspace.tenant.is_some() {
+    if has_tenant {
         found.retain(|found| !found.is_claim_of_tenant());
     }
 

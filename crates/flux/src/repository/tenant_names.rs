@@ -1,0 +1,200 @@
+//! Decides which sources of a fleet are the repository of a tenant.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use config::RepoSource;
+use ecow::EcoString;
+use model::SourceKey;
+use vfs::internal::below;
+use vfs::{Kind, Tree};
+
+use crate::heuristics::words::EXAMPLE_DIRECTORIES;
+use crate::inputs::mirror::url::{canonical_url, host_name, split_host};
+use crate::repository::files::{Address, Listings, Publication, publications};
+
+/// The names under which a fleet can refer to a tenant's repository.
+#[derive(Clone)]
+pub struct Tenant {
+    /// The URLs of its Git remotes.
+    pub remotes: Vec<EcoString>,
+    /// The names of the branch that receives the change.
+    pub branches: Vec<String>,
+    /// The sources that the user names, each with the directory at the root of its artifact.
+    pub named: Vec<(RepoSource, EcoString)>,
+    /// The directory of each chart, by its name.
+    charts: BTreeMap<EcoString, EcoString>,
+    /// The commands that publish artifacts in the base.
+    established: Arc<[Publication]>,
+    /// The same in this revision.
+    publications: Arc<[Publication]>,
+}
+
+impl Tenant {
+    /// Finds what the base of a change publishes. `tree` has only the tenant's files.
+    pub fn new(tree: &Tree) -> Self {
+        let publications: Arc<[Publication]> = publications(tree).into();
+        Tenant {
+            remotes: Vec::new(),
+            branches: Vec::new(),
+            named: Vec::new(),
+            charts: charts(tree),
+            established: publications.clone(),
+            publications,
+        }
+    }
+
+    /// Returns the tenant at another revision. That can move a chart or an artifact but not add
+    /// one, or else a change could replace the chart with the fleet's policies.
+    pub fn at(&self, tree: &Tree) -> Self {
+        let mut tenant = self.clone();
+        tenant.publications = publications(tree).into();
+        for (name, directory) in charts(tree) {
+            if let Some(known) = tenant.charts.get_mut(&name)
+                && vfs::join(known, "Chart.yaml").is_ok_and(|file| tree.probe(&file).is_none())
+            {
+                *known = directory;
+            }
+        }
+        tenant
+    }
+
+    /// Whether a Git URL is that of the tenant. SSH and HTTPS can use different ports.
+    pub fn has_url(&self, url: &str) -> bool {
+        let url = canonical_url(url);
+        let is_remote = self.remotes.iter().any(|remote| {
+            let remote = canonical_url(remote);
+            host_name(&remote) == host_name(&url)
+                && split_host(&remote)
+                    .1
+                    .eq_ignore_ascii_case(split_host(&url).1)
+        });
+        is_remote || self.named.iter().any(|(source, _)| is_url(source, &url))
+    }
+
+    /// Whether a Git reference is the branch that receives the change.
+    pub(crate) fn is_target(&self, reference: &str) -> bool {
+        let branch = reference.strip_prefix("refs/heads/").unwrap_or(reference);
+        self.branches.iter().any(|known| known == branch)
+    }
+
+    /// Returns the directory of a source that the user names.
+    pub(crate) fn named(&self, key: &SourceKey, url: Option<&str>) -> Option<&EcoString> {
+        let found = self.named.iter().find(|(source, _)| {
+            source.matches(&key.kind, &key.namespace, &key.name, None)
+                || url.is_some_and(|url| is_url(source, url))
+        });
+        found.map(|(_, directory)| directory)
+    }
+
+    /// Returns the directory of a chart that a registry provides.
+    pub(crate) fn chart(&self, key: &SourceKey, url: &str, name: &str) -> Option<EcoString> {
+        let own = self.charts.get(name).cloned();
+        match self.named(key, Some(url)) {
+            Some(directory) if key.kind == "OCIRepository" => own
+                .filter(|_| directory.is_empty())
+                .or(Some(directory.clone())),
+            // A chart can print the values of its releases, so its name alone must not select them.
+            // Naming the sources also excludes another chart of the same owner.
+            None if !self.named.is_empty() || !self.shares_owner(url) => None,
+            _ => own,
+        }
+    }
+
+    /// Whether the tenant has a chart of this name.
+    pub(crate) fn has_chart(&self, name: &str) -> bool {
+        self.charts.contains_key(name)
+    }
+
+    /// Whether a registry belongs to the owner of a Git remote, which no change can edit.
+    fn shares_owner(&self, url: &str) -> bool {
+        self.remotes
+            .iter()
+            .any(|remote| has_same_owner(remote, url))
+    }
+
+    /// Returns the directory from which a pipeline of the tenant builds an artifact.
+    pub(crate) fn published(&self, kind: &str, url: &str) -> Option<EcoString> {
+        let address = Address {
+            url: canonical_url(url),
+            reference: EcoString::new(),
+            directory: None,
+            is_overridden: false,
+        };
+
+        // A destination such as `ghcr.io/$REPOSITORY` matches the artifacts of other teams too.
+        let has_own_name = self.remotes.iter().any(|remote| {
+            let remote = canonical_url(remote);
+            let name = remote.rsplit('/').next().unwrap_or_default();
+            address
+                .url
+                .split('/')
+                .any(|it| it.eq_ignore_ascii_case(name))
+        });
+        // Anyone can write a command that names another publisher's artifact.
+        if !has_own_name && !self.shares_owner(url) {
+            return None;
+        }
+
+        let provides = |publication: &&Publication| {
+            publication.may_provide(kind, &address) && (publication.is_specific() || has_own_name)
+        };
+
+        let established = self.established.iter().find(provides)?;
+        let current = self.publications.iter().find(provides);
+        current.unwrap_or(established).directory.clone()
+    }
+}
+
+/// Whether a URL is in the namespace that a Git server gives to the owner of `remote`. Elsewhere,
+/// the same name can be someone else's.
+fn has_same_owner(remote: &str, url: &str) -> bool {
+    let remote = canonical_url(remote).to_lowercase();
+    let url = canonical_url(url).to_lowercase();
+    let Some((owner, _)) = split_host(&remote).1.rsplit_once('/') else {
+        return false;
+    };
+    let (server, host, path) = (host_name(&remote), host_name(&url), split_host(&url).1);
+
+    // GitHub Pages and GitLab Pages have the top-level owner in the host name.
+    if let ("github.com", Some((account, "github.io")))
+    | ("gitlab.com", Some((account, "gitlab.io"))) = (server, host.split_once('.'))
+    {
+        return below(&format!("{account}/{path}"), owner).is_some();
+    }
+
+    let is_of_server = host == server
+        || host.strip_prefix("registry.") == Some(server)
+        || (server == "github.com" && matches!(host, "ghcr.io" | "raw.githubusercontent.com"));
+    is_of_server && below(path, owner).is_some()
+}
+
+fn is_url(source: &RepoSource, url: &str) -> bool {
+    matches!(source, RepoSource::Url(own) if canonical_url(own) == canonical_url(url))
+}
+
+/// Finds the charts of a repository, without their subcharts and without examples.
+fn charts(tree: &Tree) -> BTreeMap<EcoString, EcoString> {
+    let listings = Listings::new(tree);
+    let mut charts = BTreeMap::new();
+    let mut add = |directory: &str| {
+        let Some(name) = listings.chart_in(directory) else {
+            return false;
+        };
+        charts.entry(name).or_insert_with(|| directory.into());
+        true
+    };
+
+    if !add("") {
+        // An unreadable directory is treated as empty.
+        let _ = tree.walk("", &mut |path, kind| {
+            kind == Kind::Directory && !add(path) && !is_example(path)
+        });
+    }
+    charts
+}
+
+fn is_example(directory: &str) -> bool {
+    let name = directory.rsplit('/').next().unwrap_or(directory);
+    EXAMPLE_DIRECTORIES.matches(name)
+}
