@@ -25,7 +25,7 @@ pub struct Config {
     #[serde(default)]
     pub entrypoints: Vec<Spanned<Entrypoint>>,
     /// The Kubernetes version of the clusters, for charts and validation. Default: detected in the
-    /// repository, otherwise the newest version that serves the manifests.
+    /// repository or the cluster's record, otherwise the newest version that serves the manifests.
     #[serde(default)]
     pub kube_version: Option<Spanned<Version>>,
     /// Flux sources that point at this repository, in addition to the bootstrap source.
@@ -41,8 +41,8 @@ pub struct Config {
     /// Cache, overrides and mirrors for remote sources.
     #[serde(default)]
     pub sources: SourceSettings,
-    /// The Flux version. Default: detected in the repository, otherwise the newest version that
-    /// serves the manifests.
+    /// The Flux version. Default: detected in the repository or the cluster's record, otherwise the
+    /// newest version that serves the manifests.
     #[serde(default)]
     pub flux_version: Option<Spanned<Version>>,
     /// Directories or URLs with community JSON Schemas in the layout `group/kind_version.json`,
