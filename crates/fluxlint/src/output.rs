@@ -87,6 +87,11 @@ pub fn redacted(text: &str) -> String {
     redact(text, Redactor::message)
 }
 
+/// Keeps text from a cluster or a repository from controlling the terminal or the CI log.
+pub fn single_line(text: &str) -> String {
+    text.trim_end().replace(char::is_control, " ")
+}
+
 /// Prints a redacted line to standard error.
 pub fn eprint(line: &str) {
     anstream::eprintln!("{}", job_log::escape(&redacted(line), Syntax::Styled));

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use anstyle::{AnsiColor, Style};
 use rollout::{Phase, Status};
 
-use crate::output;
+use crate::output::{self, single_line};
 
 /// The minimum time between updates of the live list.
 pub const REDRAW_INTERVAL: Duration = Duration::from_millis(100);
@@ -195,9 +195,4 @@ pub fn status_line(object: &str, status: &Status) -> String {
         status.phase.name(),
         single_line(&detail)
     )
-}
-
-/// Keeps text from a cluster or a repository from controlling the terminal or the CI log.
-pub fn single_line(text: &str) -> String {
-    text.trim_end().replace(char::is_control, " ")
 }

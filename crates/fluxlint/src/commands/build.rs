@@ -14,7 +14,7 @@ use packageout::{File, FluxOptions};
 use rayon::prelude::*;
 
 use crate::cli::{BuildArgs, BuildFormat};
-use crate::rollout_progress::single_line;
+use crate::output::single_line;
 use crate::{Outcome, output, project};
 
 /// Compiles the cluster, and writes the result unless there are errors.

@@ -39,7 +39,9 @@ use crate::auth::Login;
 use crate::url::Url;
 use crate::{Cancellation, Error, lock};
 use budget::Outage;
-pub(crate) use budget::{has_fallback, with_fallback};
+#[cfg(feature = "bucket")]
+pub(crate) use budget::has_fallback;
+pub(crate) use budget::with_fallback;
 use forward::ForwardConnector;
 use host::Host;
 pub(crate) use host::{Call, Trust};

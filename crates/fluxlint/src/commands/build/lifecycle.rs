@@ -7,6 +7,7 @@ use packagespec::internal::LifecycleSpec;
 use sealed::internal::Lifecycle;
 
 /// Reads the declarations of a cluster file and its bases, whose other fields may be invalid.
+#[cfg_attr(not(feature = "cluster"), expect(dead_code))]
 pub fn read(project: &Project, path: &str) -> Option<LifecycleSpec> {
     packagespec::internal::lifecycle(project.tree(), &project.cluster_file(path)?)
 }
@@ -37,6 +38,7 @@ pub fn new_names(spec: &LifecycleSpec) -> BTreeMap<String, String> {
 }
 
 /// Returns the error for declarations that cannot be read.
+#[cfg_attr(not(feature = "cluster"), expect(dead_code))]
 pub fn unreadable(path: &str) -> Error {
     Error::new(format!("cannot read `spec.lifecycle` from `{path}`"))
         .help("run `fluxlint check` on the file to see the cause")

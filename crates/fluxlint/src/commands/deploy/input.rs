@@ -12,7 +12,7 @@ use sealed::internal::Lifecycle;
 
 use crate::cli::{DeployArgs, FailOn};
 use crate::commands::build::{lifecycle, validation};
-use crate::rollout_progress::single_line;
+use crate::output::single_line;
 use crate::{output, project};
 
 /// The number of warnings that a deployment lists.

@@ -15,7 +15,7 @@ use cluster::deploy::{self, Conflicts, DeployError, Options};
 use engine::{Error, Project};
 
 use crate::cli::{DeployArgs, DeployFormat};
-use crate::rollout_progress::single_line;
+use crate::output::single_line;
 use crate::{Outcome, output, project};
 
 /// Deploys, previews, or shows the status or the revisions.

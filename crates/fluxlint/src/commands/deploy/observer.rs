@@ -13,7 +13,8 @@ use serde_json::{Value, json};
 
 use super::summary::emit;
 use crate::cli::{DeployArgs, DeployFormat};
-use crate::rollout_progress::{REDRAW_INTERVAL, RolloutProgress, single_line};
+use crate::output::single_line;
+use crate::rollout_progress::{REDRAW_INTERVAL, RolloutProgress};
 use crate::{interrupt, output};
 
 /// Calls `work` with an observer, and keeps the live tree up to date meanwhile.

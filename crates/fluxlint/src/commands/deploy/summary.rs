@@ -9,7 +9,7 @@ use sealed::{Graph, ObjectRef};
 use serde_json::{Value, json};
 
 use crate::cli::DeployFormat;
-use crate::rollout_progress::single_line;
+use crate::output::single_line;
 use crate::{Outcome, output};
 
 const SCHEMA_VERSION: u32 = 1;

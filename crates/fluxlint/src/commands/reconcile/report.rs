@@ -10,7 +10,8 @@ use rollout::{Phase, Status};
 use serde_json::{Value, json};
 
 use crate::Outcome;
-use crate::rollout_progress::{single_line, status_line};
+use crate::output::single_line;
+use crate::rollout_progress::status_line;
 
 /// The maximum number of components that are named for one cause.
 const MAX_NAMES: usize = 5;
