@@ -16,6 +16,19 @@ fn a_long_interval_needs_a_receiver() {
     for (interval, rest) in [("«1m|24h»", receiver), ("«1m|1h»", ""), ("«24h|2h»", "")] {
         review(interval, rest).assert(Verdict::Safe, false);
     }
+
+    let by_label = receiver.replace(
+        "name: flux-system}]",
+        "name: '*', matchLabels: {hook: git}}]",
+    );
+    let labelled = |value: &str| {
+        let start = "kind: GitRepository\nmetadata: {";
+        let files =
+            repository(&by_label).replace(start, &format!("{start}labels: {{hook: {value}}}, "));
+        plain_review(&files.replace("1m", "«1m|24h»"))
+    };
+    labelled("git").assert(Verdict::Safe, false);
+    labelled("other").says("has no Receiver");
 }
 
 #[test]

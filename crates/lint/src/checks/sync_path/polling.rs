@@ -1,5 +1,6 @@
 //! Finds the edits after which a source notices a commit only much later.
 
+use kubeapi::internal::selector;
 use model::{Duration, Object};
 use transition::internal::Sides;
 
@@ -40,9 +41,7 @@ fn has_receiver(source: &Object, path: &SyncPath<'_>) -> bool {
         for target in receiver.items(&["spec", "resources"]) {
             let field = |name| target.str_at(&[name]);
             let is_selected = match (field("name"), target.get("matchLabels")) {
-                (Some("*"), Some(labels)) => labels.entries().iter().all(|label| {
-                    label.key.as_str().and_then(|key| source.label(key)) == label.value.as_str()
-                }),
+                (Some("*"), Some(_)) => selector::matches(target, &source.node) == Some(true),
                 (name, _) => name == Some(identity.name.as_str()),
             };
             if is_selected
