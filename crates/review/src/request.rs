@@ -38,7 +38,7 @@ pub struct Policy {
     pub allow_unproven: bool,
     /// Whether it fails for everything that should not merge by itself, as `--automerge`.
     pub automerge: bool,
-    /// The values of `Fluxlint-Accept:` lines that somebody has approved, as `--accept`.
+    /// The values of approved `Fluxlint-Accept:` lines, as `--accept`.
     pub accept: Vec<String>,
 }
 

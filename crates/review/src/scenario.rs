@@ -186,7 +186,7 @@ fn unverified(subject: &str, reason: &str, committed: &Evaluation) -> Draft {
     draft
 }
 
-/// What the change as committed has already.
+/// The findings and gaps of the change as committed.
 #[derive(Default)]
 struct Known {
     /// The findings that are listed or counted, with their severity.

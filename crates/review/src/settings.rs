@@ -141,7 +141,7 @@ impl EditedSettings {
         let manifests: Vec<&EcoString> = changed.filter(|path| read.contains(*path)).collect();
 
         // A comment can move from a deleted file to an added one. Anywhere else, it would come to
-        // apply to an object that nobody has written it for, such as that of another cluster.
+        // apply to an object that it was not written for, such as that of another cluster.
         let mut of_deleted_files = HashMap::new();
         for path in manifests
             .iter()
@@ -277,7 +277,7 @@ fn keep_clusters(unedited: &mut Project, head: &Project) {
 struct Comment {
     /// The index of its line.
     index: usize,
-    /// What it applies to: its rules and permanence, and the position of its line.
+    /// Its scope: its rules and permanence, and the position of its line.
     meaning: String,
 }
 

@@ -104,7 +104,7 @@ pub struct EditedFile {
     pub edits: Vec<OtherEdit>,
 }
 
-/// An edit that is no update.
+/// An edit that is not a version update.
 #[derive(Clone, Debug)]
 pub struct OtherEdit {
     /// A sentence without its subject. It quotes keys, but no value.

@@ -18,7 +18,7 @@ pub struct FleetArgs {
     /// `namespace/name`, `Kind/namespace/name` or a URL. Can be repeated.
     ///
     /// Sources are also found by the Git remotes and by commands that push artifacts. Without this
-    /// flag, charts are found by their names.
+    /// flag, a chart is found by its name if its URL belongs to the owner of a Git remote.
     #[arg(long, value_name = "SOURCE[=DIR]", requires = "fleet", value_parser = source)]
     pub fleet_source: Vec<(RepoSource, String)>,
 }

@@ -205,7 +205,7 @@ pub struct Traffic {
 /// The transport, the host and port of a server, and the proxy used to reach it.
 type HostKey = (&'static str, EcoString, Option<Proxy>);
 
-/// How the attempts and redirects of a request are handled.
+/// The policy for the attempts and redirects of a request.
 #[derive(Clone, Copy)]
 pub(crate) struct Handling<'a> {
     pub verification: Verification,
