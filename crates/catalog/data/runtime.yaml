@@ -26,6 +26,26 @@ runtime:
     - {annotation: cert-manager.io/inject-ca-from-secret, controller: cert-manager}
     - {annotation: cert-manager.io/inject-apiserver-ca, controller: cert-manager}
     - {annotation: service.beta.openshift.io/inject-cabundle, controller: OpenShift's service CA operator}
+  # Parts of the names of Ingress controllers that proxy traffic in their own pods.
+  ingressProxies: [nginx, traefik, haproxy]
+  # Parts of the labels and annotations that add a proxy or an agent to pods.
+  sidecarInjectors: [inject, istio.io/rev, istio.io/dataplane-mode, dapr.io/enabled]
+  # Endings of the label values of a DNS cache that runs on each node.
+  dnsCaches: local-dns
+  # Parts of the images that create a certificate for the hosts in their settings.
+  certificateGenerators: certgen
+  # Ports on which programs serve health checks by default, beside their main port.
+  healthPorts:
+    - 2019 # Caddy
+    - 8081 # controller-runtime
+    - 8181 # CoreDNS
+    - 9000 # Keycloak
+    - 9440 # Flux, Cluster API
+    - 9808 # CSI drivers
+    - 10254 # ingress-nginx
+    - 13133 # OpenTelemetry Collector
+    - 15020 # Istio
+    - 15021 # Istio
   # Parts of the names of node-local storage and of shared file systems.
   unattachedStorage: [azurefile, ceph-filesystem, cephfs, efs, file.csi, filestore, host-path, hostpath, local, lvm, nfs, no-provisioner, smb,
     zfs.csi.openebs.io]

@@ -1,17 +1,15 @@
 //! The API groups and objects that well-known charts, manifest bundles and packages provide.
 
 use kubeapi::internal::image::ImageParts;
+use kubeapi::internal::words::LAYOUT_WORDS;
 
 use crate::catalog::Catalog;
 use crate::format::{Definition, Installation};
 use crate::path::Template;
 use crate::types::Resource;
 
-/// Labels of API groups that do not identify a project.
+/// Labels of API groups that do not identify a project, besides [`LAYOUT_WORDS`].
 const GENERIC_LABELS: &[&str] = &[
-    "apps",
-    "cluster",
-    "config",
     "core",
     "example",
     "extensions",
@@ -21,7 +19,6 @@ const GENERIC_LABELS: &[&str] = &[
     "helm",
     "infra",
     "install",
-    "kubernetes",
     "monitoring",
     "networking",
     "operator",
@@ -52,7 +49,8 @@ impl Catalog {
         let labels = group
             .rsplit('.')
             .skip(1)
-            .filter(|label| label.len() >= 4 && !GENERIC_LABELS.contains(label));
+            .filter(|label| label.len() >= 4 && !GENERIC_LABELS.contains(label))
+            .filter(|label| !LAYOUT_WORDS.matches(label));
         listed
             .map(String::as_str)
             .chain(labels)

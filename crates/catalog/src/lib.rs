@@ -40,7 +40,6 @@ mod selectors;
 mod stored;
 mod types;
 mod versions;
-mod word_list;
 
 pub use fields::{expand_name, named};
 pub use lookup::{
@@ -86,7 +85,7 @@ pub mod internal {
     pub use crate::versions::{
         Size, StepKind, VersionStep, is_hash, numbers as version_numbers, split_image,
     };
-    pub use crate::word_list::{Position, WordList};
+    pub use kubeapi::internal::word_list::{Position, WordList};
 
     use crate::pods::{self, PodReference};
     use crate::{Reference, Resource};

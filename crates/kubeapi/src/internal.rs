@@ -5,4 +5,6 @@ pub mod pods;
 pub mod quantity;
 pub mod redact;
 pub mod selector;
+pub mod word_list;
+pub mod words;
 pub mod workload;

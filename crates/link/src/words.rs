@@ -4,27 +4,19 @@
 
 use catalog::internal::{Position, WordList};
 
-/// Words that do not relate one name to another.
+/// Words that do not relate one name to another, besides the shared `LAYOUT_WORDS`.
 pub(crate) const GENERIC_WORDS: WordList = WordList {
     words: &[
         "app",
-        "apps",
-        "base",
         "charts",
-        "cluster",
         "com",
-        "config",
         "controller",
         "crd",
         "crds",
-        "flux",
         "github",
         "infra",
-        "kube",
-        "kubernetes",
         "main",
         "operator",
-        "system",
     ],
     position: Position::Whole,
     ignores_case: false,

@@ -107,15 +107,6 @@ pub(crate) const DIALECTS: WordList = WordList {
 
 /// The programs whose arguments are a script, which hides the flags of the real program.
 pub(crate) const SHELLS: WordList = WordList {
-    words: &["sh", "ash", "bash", "dash", "zsh"],
-    position: Position::Whole,
-    ignores_case: false,
-    example: "bash",
-    counterexample: "ssh",
-};
-
-/// The programs that expand `$NAME` in their arguments.
-pub(crate) const INTERPRETERS: WordList = WordList {
     words: &[
         "sh",
         "ash",
@@ -125,12 +116,11 @@ pub(crate) const INTERPRETERS: WordList = WordList {
         "zsh",
         "pwsh",
         "powershell",
-        "envsubst",
     ],
     position: Position::Whole,
     ignores_case: false,
-    example: "envsubst",
-    counterexample: "env",
+    example: "bash",
+    counterexample: "ssh",
 };
 
 /// The flags with which a program expands variables itself.
@@ -296,24 +286,6 @@ pub(crate) const OPERATORS: WordList = WordList {
     ignores_case: false,
     example: "metrics-operator",
     counterexample: "operator-dashboard",
-};
-
-/// The Deployments of Flux's controllers.
-pub(crate) const FLUX_CONTROLLERS: WordList = WordList {
-    words: &[
-        "flux-operator",
-        "helm-controller",
-        "image-automation-controller",
-        "image-reflector-controller",
-        "kustomize-controller",
-        "notification-controller",
-        "source-controller",
-        "source-watcher",
-    ],
-    position: Position::Whole,
-    ignores_case: false,
-    example: "source-controller",
-    counterexample: "ingress-controller",
 };
 
 /// The charts that install Flux or its operator.

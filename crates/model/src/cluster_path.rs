@@ -1,51 +1,19 @@
 //! Conventions by which a directory's name shows that it holds a cluster.
 
-/// Words in paths that do not identify a cluster.
-const GENERIC: [&str; 12] = [
-    "",
-    "apps",
-    "base",
-    "bootstrap",
-    "cluster",
-    "clusters",
-    "config",
-    "flux",
-    "k8s",
-    "kube",
-    "kubernetes",
-    "system",
-];
-
-/// Names of directories that clusters share.
-const SHARED: [&str; 6] = ["base", "bases", "common", "shared", "components", "global"];
-
-/// Words in the names of directories that no cluster runs.
-const UNUSED: [&str; 13] = [
-    "archive",
-    "archived",
-    "backup",
-    "bak",
-    "deprecated",
-    "disabled",
-    "example",
-    "old",
-    "retired",
-    "skeleton",
-    "template",
-    "templates",
-    "unused",
-];
+use kubeapi::internal::words::{
+    IDLE_CLUSTERS, LAYOUT_WORDS, RETIRED_DIRECTORIES, SHARED_DIRECTORIES,
+};
 
 /// Iterates over the words of a path that may identify a cluster.
 pub fn identifying_words(path: &str) -> impl Iterator<Item = &str> {
     path.split(['/', '-', '_', '.'])
-        .filter(|word| !GENERIC.contains(word))
+        .filter(|word| !matches!(*word, "" | "bootstrap") && !LAYOUT_WORDS.matches(word))
 }
 
 /// Whether a directory is named as a base that clusters share.
 pub fn is_shared(directory: &str) -> bool {
     let name = directory.rsplit('/').next().unwrap_or_default();
-    SHARED.contains(&name.trim_matches('_'))
+    SHARED_DIRECTORIES.matches(name.trim_matches('_'))
 }
 
 /// Whether a path segment may be the name of a running cluster.
@@ -55,7 +23,9 @@ pub fn is_cluster_name(name: &str) -> bool {
 
 /// Whether a path segment marks a directory as hidden, retired or a template.
 pub fn is_unused(name: &str) -> bool {
-    name.starts_with(['.', '_']) || identifying_words(name).any(|word| UNUSED.contains(&word))
+    name.starts_with(['.', '_'])
+        || identifying_words(name)
+            .any(|word| RETIRED_DIRECTORIES.matches(word) || IDLE_CLUSTERS.matches(word))
 }
 
 /// Whether a directory is `clusters/NAME`, at any depth and also as in `edge-clusters/NAME`.

@@ -2,6 +2,8 @@
 
 use std::net::Ipv4Addr;
 
+use kubeapi::internal::words::PRIVATE_DOMAINS;
+
 use crate::words::{
     AMBIGUOUS_EXTENSIONS, CLOUD_NAMES, CLOUD_WORDS, DOMAINS, EXTENSIONS, PACKAGE_ROOTS,
 };
@@ -36,7 +38,7 @@ pub(crate) fn is_external_name(word: &str) -> bool {
             .trim_start_matches('v')
             .bytes()
             .all(|byte| matches!(byte, b'0'..=b'9' | b'.'));
-    (is_country || DOMAINS.matches(last))
+    (is_country || DOMAINS.matches(last) || PRIVATE_DOMAINS.matches(last))
         && rest.split('.').all(is_label)
         && !(is_package || is_version || name.ends_with("cluster.local"))
 }

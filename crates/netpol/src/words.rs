@@ -23,46 +23,12 @@ pub(crate) const HOST_KEYS: WordList = WordList {
     counterexample: "HOST_PATH",
 };
 
-/// Common public and private top-level domains, other than those of countries.
+/// Common public top-level domains, other than those of countries.
 pub(crate) const DOMAINS: WordList = WordList {
     words: &[
-        "com",
-        "net",
-        "org",
-        "edu",
-        "gov",
-        "mil",
-        "int",
-        "info",
-        "biz",
-        "app",
-        "dev",
-        "cloud",
-        "tech",
-        "xyz",
-        "online",
-        "site",
-        "email",
-        "services",
-        "systems",
-        "network",
-        "host",
-        "link",
-        "pro",
-        "aws",
-        "goog",
-        "google",
-        "azure",
-        "arpa",
-        "internal",
-        "intranet",
-        "corp",
-        "lan",
-        "home",
-        "local",
-        "localdomain",
-        "private",
-        "example",
+        "com", "net", "org", "edu", "gov", "mil", "int", "info", "biz", "app", "dev", "cloud",
+        "tech", "xyz", "online", "site", "email", "services", "systems", "network", "host", "link",
+        "pro", "aws", "goog", "google", "azure", "example",
     ],
     position: Position::Whole,
     ignores_case: false,
@@ -188,72 +154,4 @@ pub(crate) const API_KEYS: WordList = WordList {
     ignores_case: true,
     example: "GITHUB_TOKEN",
     counterexample: "SESSION_SECRET",
-};
-
-/// Parts of the annotations that give a ServiceAccount an identity in a cloud.
-pub(crate) const CLOUD_IDENTITIES: WordList = WordList {
-    words: &["amazonaws.com/", "gke.io/", "azure.workload.identity/"],
-    position: Position::Anywhere,
-    ignores_case: true,
-    example: "eks.amazonaws.com/role-arn",
-    counterexample: "meta.helm.sh/release-name",
-};
-
-/// The Ingress controllers that proxy traffic in their own pods.
-pub(crate) const PROXIES: WordList = WordList {
-    words: &["nginx", "traefik", "haproxy"],
-    position: Position::Anywhere,
-    ignores_case: true,
-    example: "k8s.io/ingress-nginx",
-    counterexample: "ingress.k8s.aws/alb",
-};
-
-/// Parts of the names of ports that serve only metrics.
-pub(crate) const METRICS_PORTS: WordList = WordList {
-    words: &["metric", "prom", "monitoring", "telemetry"],
-    position: Position::Anywhere,
-    ignores_case: true,
-    example: "http-metrics",
-    counterexample: "http",
-};
-
-/// Parts of the labels and annotations that add a proxy or an agent to pods.
-pub(crate) const INJECTOR_KEYS: WordList = WordList {
-    words: &[
-        "inject",
-        "istio.io/rev",
-        "istio.io/dataplane-mode",
-        "dapr.io/enabled",
-    ],
-    position: Position::Anywhere,
-    ignores_case: true,
-    example: "linkerd.io/inject",
-    counterexample: "prometheus.io/scrape",
-};
-
-/// The values of such a label or annotation that switch the injection off.
-pub(crate) const OPT_OUTS: WordList = WordList {
-    words: &["false", "disabled", "none"],
-    position: Position::Whole,
-    ignores_case: false,
-    example: "disabled",
-    counterexample: "enabled",
-};
-
-/// The endings of the label values of a DNS cache that runs on each node.
-pub(crate) const NODE_DNS_LABELS: WordList = WordList {
-    words: &["local-dns"],
-    position: Position::End,
-    ignores_case: false,
-    example: "node-local-dns",
-    counterexample: "kube-dns",
-};
-
-/// Parts of the images that create a certificate, and whose hosts are the names in it.
-pub(crate) const CERTIFICATE_GENERATORS: WordList = WordList {
-    words: &["certgen"],
-    position: Position::Anywhere,
-    ignores_case: false,
-    example: "ingress-nginx/kube-webhook-certgen:v1.5.0",
-    counterexample: "jetstack/cert-manager-controller:v1.17.0",
 };

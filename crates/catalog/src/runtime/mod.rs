@@ -5,6 +5,7 @@ mod load_balancers;
 mod routes;
 mod side_effects;
 pub(crate) mod tables;
+mod traffic;
 mod volumes;
 
 #[allow(deprecated)]

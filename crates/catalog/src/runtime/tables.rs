@@ -17,6 +17,11 @@ pub(crate) struct Tables {
     pub ingress_variants: Many<String>,
     pub ingress_webhooks: Vec<IngressWebhook>,
     pub ca_injectors: Vec<CaInjector>,
+    pub ingress_proxies: Many<String>,
+    pub sidecar_injectors: Many<String>,
+    pub dns_caches: Many<String>,
+    pub certificate_generators: Many<String>,
+    pub health_ports: Vec<u16>,
     pub unattached_storage: Many<String>,
     pub groups_without_workloads: Many<String>,
     pub kinds_without_workloads: Many<String>,
@@ -62,6 +67,14 @@ impl Tables {
         self.ingress_webhooks.extend(other.ingress_webhooks);
         self.ca_injectors.extend(other.ca_injectors);
         self.unattached_storage.0.extend(other.unattached_storage.0);
+
+        self.ingress_proxies.0.extend(other.ingress_proxies.0);
+        self.sidecar_injectors.0.extend(other.sidecar_injectors.0);
+        self.dns_caches.0.extend(other.dns_caches.0);
+        self.certificate_generators
+            .0
+            .extend(other.certificate_generators.0);
+        self.health_ports.extend(other.health_ports);
 
         self.groups_without_workloads
             .0

@@ -9,3 +9,4 @@ mod persistence;
 mod programs;
 mod references;
 mod versions;
+mod words;

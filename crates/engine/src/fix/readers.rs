@@ -2,6 +2,7 @@
 //! nothing about it.
 
 use ecow::EcoString;
+use kubeapi::internal::words::YAML_FILES;
 use model::State as Rendering;
 
 use super::State;
@@ -21,7 +22,7 @@ pub fn other_cluster_files(project: &Project, snapshot: &Snapshot) -> Vec<String
     // The walk fails only for a tree that could not have been rendered.
     let _ = tree.walk("", &mut |path, _| {
         if path != own
-            && [".yaml", ".yml"].iter().any(|end| path.ends_with(end))
+            && YAML_FILES.matches(path)
             && tree
                 .read(path)
                 .is_ok_and(|bytes| packagespec::is_cluster_file(&bytes))

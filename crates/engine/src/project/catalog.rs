@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
+use kubeapi::internal::words::DOCUMENT_FILES;
 use link::internal::Catalog;
 use lint::Notice;
 use model::Repository;
@@ -89,10 +90,7 @@ pub(crate) fn skipped_files(tree: &Tree, root: Option<&Path>) -> Vec<Notice> {
 /// Whether a path has the location and the extension of a catalog file, give or take a slip.
 fn is_meant_for_catalog(path: &str) -> bool {
     let path = path.to_ascii_lowercase();
-    path.starts_with(DIRECTORY)
-        && [".yaml", ".yml", ".json"]
-            .iter()
-            .any(|it| path.ends_with(it))
+    path.starts_with(DIRECTORY) && DOCUMENT_FILES.matches(&path)
 }
 
 /// Returns the files on disk that a tree omits, each with the reason. Links are not followed.

@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::words::YAML_FILES;
 use model::internal::KUSTOMIZATION_FILES;
 use vfs::Tree;
 use yaml::{FileId, Location, SourceFile, SourceMap, Span};
@@ -80,7 +81,7 @@ impl<'a> Edits<'a> {
                 .filter_map(|id| Some((id, map.get(id)?)))
             {
                 // Other files, such as the inputs of a `secretGenerator`, must not be quoted.
-                let is_manifest = [".yaml", ".yml"].iter().any(|it| file.name.ends_with(it));
+                let is_manifest = YAML_FILES.matches(&file.name);
                 if file.origin.is_some() || trees[side].probe(&file.name).is_none() {
                     continue;
                 }

@@ -3,15 +3,13 @@
 use std::cell::OnceCell;
 
 use kubeapi::internal::redact::{MASK, MIN_LEN, secret_data};
+use kubeapi::internal::words::CREDENTIAL_KEYS;
 use lint::SecretMask;
 use model::Component;
 use yaml::{SourceMap, Span};
 
 use super::edits::{BASE, Edits, HEAD, Line};
 use crate::Comparison;
-
-/// The words of keys whose values are hidden even if no rendered Secret has them.
-const CREDENTIALS: [&str; 5] = ["password", "passwd", "secret", "token", "apikey"];
 
 /// The source of spans in the source map of the head.
 pub(super) struct Quoter<'a> {
@@ -72,9 +70,10 @@ impl<'a> Quoter<'a> {
         let key = key.to_ascii_lowercase().replace(['_', '-'], "");
 
         let value = value.trim().trim_matches(['"', '\'']);
-        let is_credential = CREDENTIALS
-            .iter()
-            .any(|word| key.ends_with(&format!("{word}: ")));
+        // Such a value is hidden even if no rendered Secret has it.
+        let is_credential = key
+            .strip_suffix(": ")
+            .is_some_and(|key| CREDENTIAL_KEYS.matches(key));
         let is_related = |secret: &String| {
             secret.len() >= MIN_LEN && (secret.contains(value) || value.contains(secret.as_str()))
         };

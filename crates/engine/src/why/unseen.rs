@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use kubeapi::internal::words::DOCUMENT_FILES;
 use model::{Component, Object, State};
 use vfs::Kind;
 
@@ -74,9 +75,7 @@ pub(super) fn of_objects(
     // Another cluster may have a manifest or a patch of its own. The walk fails only for a tree
     // that could not have been rendered.
     let _ = project.tree().walk("", &mut |path, kind| {
-        let is_manifest = [".yaml", ".yml", ".json"]
-            .iter()
-            .any(|end| path.ends_with(end));
+        let is_manifest = DOCUMENT_FILES.matches(path);
         if kind == Kind::File
             && is_manifest
             && let Some(text) = super::read(project, path)

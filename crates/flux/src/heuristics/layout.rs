@@ -1,13 +1,14 @@
 //! Conventions in the directory names of repositories.
 
 use ecow::EcoString;
+use kubeapi::internal::words::RETIRED_DIRECTORIES;
 use model::internal::identifying_words;
 pub(crate) use model::internal::{
     are_peers, is_cluster_directory, is_cluster_name, is_shared, is_unused,
 };
 use vfs::{Kind, Tree};
 
-use crate::heuristics::words::{ENVIRONMENTS, FIXTURE_DIRECTORIES};
+use crate::heuristics::words::{ENVIRONMENTS, FIXTURE_DIRECTORIES, SAMPLE_DIRECTORIES};
 
 /// Maximum number of directories that a path with variables expands to.
 pub(crate) const MAX_MATCHES: usize = 256;
@@ -45,18 +46,23 @@ pub(crate) fn subdirectories(tree: &Tree, directory: &str) -> Vec<EcoString> {
         .collect()
 }
 
+/// Whether the name of a directory marks its content as retired, or as samples.
+pub(crate) fn is_never_deployed(name: &str) -> bool {
+    let name = name.trim_matches(['.', '_']);
+    RETIRED_DIRECTORIES.matches(name) || SAMPLE_DIRECTORIES.matches(name)
+}
+
 /// Whether the part of `directory` below `scope` marks it as something that no cluster runs.
 pub(crate) fn is_fixture(tree: &Tree, scope: &str, directory: &str) -> bool {
     let relative = directory.strip_prefix(scope).unwrap_or(directory);
     let is_test = scope.is_empty() && (contains("test", directory) || contains("e2e", directory));
-    relative
-        .split('/')
-        .any(|name| FIXTURE_DIRECTORIES.matches(name.trim_matches(['.', '_'])))
-        || (is_test
-            && !ENVIRONMENTS
-                .words
-                .iter()
-                .any(|name| is_directory(tree, "", name)))
+    relative.split('/').any(|name| {
+        is_never_deployed(name) || FIXTURE_DIRECTORIES.matches(name.trim_matches(['.', '_']))
+    }) || (is_test
+        && !ENVIRONMENTS
+            .words
+            .iter()
+            .any(|name| is_directory(tree, "", name)))
 }
 
 /// Counts the words that identify the cluster of `entrypoint` and also occur in `path`.

@@ -4,30 +4,30 @@
 
 use catalog::internal::{Position, WordList};
 
-/// Directories with test data, examples, templates or retired manifests. Entrypoints and
-/// provisioning files are not searched there.
-pub(crate) const FIXTURE_DIRECTORIES: WordList = WordList {
+/// Directories with test data, examples or downloaded code, which every search skips.
+pub(crate) const SAMPLE_DIRECTORIES: WordList = WordList {
     words: &[
-        "archive",
-        "archived",
-        "attic",
-        "deprecated",
-        "docs",
         "examples",
         "fixtures",
         "node_modules",
         "samples",
-        "template",
-        "templates",
         "test-data",
         "test-fixtures",
         "testdata",
         "tests",
-        "vendor",
     ],
     position: Position::Whole,
     ignores_case: false,
     example: "testdata",
+    counterexample: "test",
+};
+
+/// Further directories in which entrypoints and provisioning files are not searched.
+pub(crate) const FIXTURE_DIRECTORIES: WordList = WordList {
+    words: &["docs", "template", "templates", "vendor"],
+    position: Position::Whole,
+    ignores_case: false,
+    example: "templates",
     counterexample: "test",
 };
 
@@ -50,22 +50,9 @@ pub(crate) const ENVIRONMENTS: WordList = WordList {
     counterexample: "src",
 };
 
-/// Names of directories whose manifests are not meant to be applied by Flux, besides examples.
+/// Further directories whose manifests are not meant to be applied by Flux.
 pub(crate) const UNAPPLIED_DIRECTORIES: WordList = WordList {
-    words: &[
-        "archive",
-        "archived",
-        "bootstrap",
-        "deprecated",
-        "disabled",
-        "doc",
-        "docs",
-        "fixtures",
-        "node_modules",
-        "test",
-        "testdata",
-        "tests",
-    ],
+    words: &["bootstrap", "doc", "docs", "test"],
     position: Position::Whole,
     ignores_case: false,
     example: "bootstrap",
@@ -106,33 +93,13 @@ pub(crate) const TOOL_CONFIG_GROUPS: WordList = WordList {
     counterexample: "cluster.x-k8s.io",
 };
 
-/// Directories whose content is not used on a real cluster, without leading `.` or `_`. Bootstrap
-/// steps are not searched there.
+/// Further directories in which bootstrap steps are not searched, without leading `.` or `_`.
 pub(crate) const UNUSED_DIRECTORIES: WordList = WordList {
-    words: &[
-        "archive",
-        "archived",
-        "attic",
-        "deprecated",
-        "disabled",
-        "e2e",
-        "example",
-        "examples",
-        "fixtures",
-        "git",
-        "node_modules",
-        "old",
-        "samples",
-        "test",
-        "testdata",
-        "tests",
-        "vendor",
-        "venv",
-    ],
+    words: &["e2e", "example", "git", "old", "test", "vendor", "venv"],
     position: Position::Whole,
     ignores_case: false,
     example: "old",
-    counterexample: "scripts",
+    counterexample: "docs",
 };
 
 /// Directories that tools fill with their state and downloads.
@@ -379,24 +346,6 @@ pub(crate) const ROOT_NAMES: WordList = WordList {
     counterexample: "syncthing",
 };
 
-/// The last labels of names that only a private DNS server resolves.
-pub(crate) const PRIVATE_DOMAINS: WordList = WordList {
-    words: &[
-        "arpa",
-        "corp",
-        "home",
-        "internal",
-        "lan",
-        "local",
-        "localdomain",
-        "svc",
-    ],
-    position: Position::Whole,
-    ignores_case: false,
-    example: "lan",
-    counterexample: "com",
-};
-
 /// Parts of the settings that give a controller credentials, a proxy or its own name resolution.
 pub(crate) const CONTROLLER_SETTINGS: WordList = WordList {
     words: &[
@@ -443,15 +392,6 @@ pub(crate) const ANCHOR_HOLDERS: WordList = WordList {
     counterexample: "xmlConfig",
 };
 
-/// The keys with which charts switch a feature on.
-pub(crate) const SWITCHES: WordList = WordList {
-    words: &["enabled", "enable", "create"],
-    position: Position::Whole,
-    ignores_case: false,
-    example: "enabled",
-    counterexample: "disabled",
-};
-
 /// The endings of the keys that bots update, whether or not their feature is in use.
 pub(crate) const VERSION_KEYS: WordList = WordList {
     words: &["tag", "version", "digest", "image", "sha"],
@@ -470,9 +410,9 @@ pub(crate) const STRING_VERSION_KEYS: WordList = WordList {
     counterexample: "ratio",
 };
 
-/// Keys that most maps of a chart have, so that one at another level is a coincidence.
+/// Keys besides switches that most maps of a chart have, so that one at another level is a coincidence.
 pub(crate) const COMMON_KEYS: WordList = WordList {
-    words: &["create", "enable", "enabled", "name", "type"],
+    words: &["name", "type"],
     position: Position::Whole,
     ignores_case: false,
     example: "name",

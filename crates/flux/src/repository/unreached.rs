@@ -98,7 +98,9 @@ fn candidates(documents: &Documents) -> Vec<EcoString> {
 /// Whether the name of a directory shows that Flux is not meant to apply it.
 pub(crate) fn is_excluded(directory: &str) -> bool {
     let name = directory.rsplit('/').next().unwrap_or(directory);
-    let is_listed = UNAPPLIED_DIRECTORIES.matches(name) || EXAMPLE_DIRECTORIES.matches(name);
+    let is_listed = layout::is_never_deployed(name)
+        || UNAPPLIED_DIRECTORIES.matches(name)
+        || EXAMPLE_DIRECTORIES.matches(name);
     name.starts_with('.') || is_listed && !layout::is_cluster_directory(directory)
 }
 

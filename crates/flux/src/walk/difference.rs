@@ -3,11 +3,12 @@
 use std::net::IpAddr;
 
 use ecow::eco_format;
+use kubeapi::internal::words::PRIVATE_DOMAINS;
 use model::internal::{Difference, Protocol, is_template_url};
 use model::{Component, Object, Problem};
 use yaml::{Node, SourceMap};
 
-use crate::heuristics::words::{CONTROLLER_SETTINGS, PRIVATE_DOMAINS, ROUTE_KINDS};
+use crate::heuristics::words::{CONTROLLER_SETTINGS, ROUTE_KINDS};
 use crate::inputs::mirror::FailedRequest;
 use crate::inputs::mirror::url::{canonical_url, host_name};
 use crate::objects::source::definition::SourceDefinition;
@@ -157,7 +158,7 @@ fn is_private(host: &str) -> bool {
         }
         Ok(IpAddr::V6(ip)) => ip.is_unique_local() || ip.is_unicast_link_local(),
         Err(_) => match host.trim_end_matches('.').rsplit_once('.') {
-            Some((_, domain)) => PRIVATE_DOMAINS.matches(domain),
+            Some((_, domain)) => domain == "svc" || PRIVATE_DOMAINS.matches(domain),
             None => host != "localhost",
         },
     }

@@ -6,6 +6,7 @@ mod lists;
 #[test]
 fn each_list_matches_its_example_but_not_its_counterexample() {
     let all = [
+        lists::SAMPLE_DIRECTORIES,
         lists::FIXTURE_DIRECTORIES,
         lists::ENVIRONMENTS,
         lists::UNAPPLIED_DIRECTORIES,
@@ -28,11 +29,9 @@ fn each_list_matches_its_example_but_not_its_counterexample() {
         lists::VALIDATION_COMMANDS,
         lists::DISTRIBUTIONS,
         lists::ROOT_NAMES,
-        lists::PRIVATE_DOMAINS,
         lists::CONTROLLER_SETTINGS,
         lists::ROUTE_KINDS,
         lists::ANCHOR_HOLDERS,
-        lists::SWITCHES,
         lists::VERSION_KEYS,
         lists::STRING_VERSION_KEYS,
         lists::COMMON_KEYS,

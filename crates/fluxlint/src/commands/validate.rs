@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use config::Spanned;
 use engine::{AnalysisOptions, ConfigSource, Error, Manifest, OpenOptions, Project};
+use kubeapi::internal::words::DOCUMENT_FILES;
 use lint::Selection;
 
 use crate::cli::ValidateArgs;
@@ -175,9 +176,7 @@ impl Input {
                 entry.file_name().to_string_lossy().to_lowercase(),
             );
             let kind = entry.file_type().map_err(unreadable(&path))?;
-            let is_manifest = [".yaml", ".yml", ".json"]
-                .iter()
-                .any(|extension| name.ends_with(extension));
+            let is_manifest = DOCUMENT_FILES.matches(&name);
             if name.starts_with('.') {
                 continue;
             }

@@ -6,6 +6,7 @@ use catalog::SOURCE_GROUP;
 use catalog::internal::Catalog;
 use config::Config;
 use ecow::EcoString;
+use kubeapi::internal::words::FLUX_CONTROLLERS;
 use model::{Artifact, Component, RenderedEntrypoint};
 use rustc_hash::FxHashSet;
 
@@ -14,17 +15,6 @@ use crate::collect::recorded::{InRecord, Recorded};
 use crate::types::{
     ClusterResourceRef, EvidenceLocation, ResourceRef, component_key, core_object, is_custom,
 };
-
-/// The controllers that a bootstrap installs. Each has a ServiceAccount of the same name.
-const CONTROLLERS: [&str; 7] = [
-    "source-controller",
-    "kustomize-controller",
-    "helm-controller",
-    "notification-controller",
-    "image-reflector-controller",
-    "image-automation-controller",
-    "source-watcher",
-];
 
 /// The Services that a bootstrap installs.
 const SERVICES: [&str; 3] = [
@@ -261,10 +251,10 @@ fn controller_accounts(world: &RenderedEntrypoint, namespace: &EcoString) -> Vec
             .any(|object| object.identity.kind == kind && object.identity.name == name)
     };
 
-    let has_accounts = CONTROLLERS
+    let has_accounts = FLUX_CONTROLLERS
         .iter()
         .any(|name| defines("ServiceAccount", name));
-    CONTROLLERS
+    FLUX_CONTROLLERS
         .into_iter()
         .filter(|name| {
             !has_accounts || defines("ServiceAccount", name) || !defines("Deployment", name)

@@ -5,6 +5,7 @@ use std::cell::LazyCell;
 use catalog::SOURCE_GROUP;
 use catalog::internal::contains_words;
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::words::LAYOUT_WORDS;
 use model::{BootstrapFact, Component, Object, Problem, Provision, State};
 use rustc_hash::FxHashSet;
 use yaml::{Node, Span};
@@ -502,7 +503,9 @@ fn is_flux_object(object: &Object) -> bool {
 }
 
 fn distinctive(name: &str) -> impl Iterator<Item = &str> {
-    words(name).filter(|word| word.len() > 2 && !GENERIC_WORDS.matches(word))
+    words(name).filter(|word| {
+        word.len() > 2 && !LAYOUT_WORDS.matches(word) && !GENERIC_WORDS.matches(word)
+    })
 }
 
 pub(crate) fn has_word(text: &str, word: &str) -> bool {

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use catalog::internal::Catalog;
 use ecow::eco_format;
+use kubeapi::internal::words::OPT_OUTS;
 use yaml::Node;
 
 use super::{Inference, Requirement, describe};
@@ -10,7 +12,6 @@ use crate::evaluate::Evaluator;
 use crate::generate::{Direction, policy_name};
 use crate::network::Peer;
 use crate::unknown::{Cause, Doubt};
-use crate::words::{INJECTOR_KEYS, NODE_DNS_LABELS, OPT_OUTS};
 
 /// A direction of a workload whose traffic is not fully known.
 struct Uncertain {
@@ -22,12 +23,12 @@ struct Uncertain {
 }
 
 /// Returns the label or annotation of a pod or Namespace that asks for a sidecar.
-fn injector(object: &Node) -> Option<&Node> {
+fn injector<'a>(catalog: &Catalog, object: &'a Node) -> Option<&'a Node> {
     let maps = ["labels", "annotations"]
         .into_iter()
         .filter_map(|field| object.path(&["metadata", field]));
     let found = maps.flat_map(Node::entries).find(|entry| {
-        INJECTOR_KEYS.matches(entry.key.as_str().unwrap_or_default())
+        catalog.injects_sidecar(entry.key.as_str().unwrap_or_default())
             && !entry
                 .value
                 .text()
@@ -195,7 +196,10 @@ impl Inference<'_> {
             let template = self.pod(at).map(|pod| &pod.template);
             let namespace = self.find("Namespace", "", object.namespace);
             let namespace = namespace.map(|manifest| self.manifests[manifest].node);
-            let sidecar = template.into_iter().chain(namespace).find_map(injector);
+            let sidecar = template
+                .into_iter()
+                .chain(namespace)
+                .find_map(|object| injector(self.catalog, object));
 
             for direction in Direction::BOTH {
                 if let Some(key) = sidecar {
@@ -222,7 +226,7 @@ impl Inference<'_> {
             || workload
                 .labels
                 .values()
-                .any(|value| NODE_DNS_LABELS.matches(value))
+                .any(|value| self.catalog.is_dns_cache(value))
     }
 
     /// Drops the policies that would isolate the pods of a workload with unknown traffic.

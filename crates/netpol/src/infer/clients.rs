@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::eco_format;
+use kubeapi::internal::words::METRICS_PORTS;
 use kubeapi::internal::workload::Container;
 use yaml::Span;
 
@@ -12,7 +13,6 @@ use crate::network::{Connection, Peer};
 use crate::selector::{is_known, items};
 use crate::service::Port;
 use crate::unknown::{Cause, Doubt};
-use crate::words::METRICS_PORTS;
 use crate::workload::Workload;
 
 /// A port on which a workload listens.

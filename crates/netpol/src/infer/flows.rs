@@ -13,7 +13,7 @@ use crate::network::{Peer, Reason};
 use crate::selector::{is_known, items};
 use crate::service::Port;
 use crate::traffic::{Call, End, Flow, Outcome, Purpose, Traffic, Written};
-use crate::words::{LINK_KEYS, NODE_DNS_LABELS, UNCALLED_KEYS};
+use crate::words::{LINK_KEYS, UNCALLED_KEYS};
 
 impl<'a> Inference<'a> {
     /// Records the addresses in the values of a release that is not rendered, and whose pods run in `namespace`.
@@ -150,7 +150,7 @@ impl<'a> Inference<'a> {
     fn dns_servers(&self) -> (End, Vec<Port>) {
         let workloads = self.network.workloads().iter();
         let mut labels = workloads.flat_map(|workload| workload.labels.values());
-        let has_cache = labels.any(|value| NODE_DNS_LABELS.matches(value));
+        let has_cache = labels.any(|value| self.catalog.is_dns_cache(value));
         let is_openshift = self
             .by_kind
             .keys()

@@ -14,7 +14,6 @@ use crate::selector::items;
 use crate::service::{Port, port_number};
 use crate::traffic::{End, Purpose};
 use crate::unknown::Cause;
-use crate::words::PROXIES;
 
 const EXTERNAL: &str = "external clients";
 
@@ -250,7 +249,7 @@ impl Inference<'_> {
             })?;
 
         let controller = class.node.str_at(&["spec", "controller"])?;
-        PROXIES.matches(controller).then_some(class)
+        self.catalog.is_ingress_proxy(controller).then_some(class)
     }
 
     /// Lets replicas reach each other, and operators their pods. Their ports are not declared.

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use catalog::Keys;
 use catalog::internal::stored_values;
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::words::IDENTITY_KEYS;
 use kubeapi::internal::workload::{Container, Pod, Source, Variable, Volume};
 use yaml::{Node, Span};
 
@@ -19,7 +20,7 @@ use crate::selector::{is_known, items};
 use crate::service::Port;
 use crate::traffic::{End, Purpose};
 use crate::unknown::Cause;
-use crate::words::{API_KEYS, CERTIFICATE_GENERATORS, CLOUD_IDENTITIES, LOGIN_KEYS, UNCALLED_KEYS};
+use crate::words::{API_KEYS, LOGIN_KEYS, UNCALLED_KEYS};
 
 const KUBELET_PORT: u16 = 10250;
 
@@ -172,7 +173,7 @@ impl<'c, 'a> Client<'c, 'a> {
     fn scan_container(&mut self, container: &'a Container) {
         // The hosts of a certificate generator are the names in the certificate.
         let image = container.node.str_at(&["image"]).unwrap_or_default();
-        if CERTIFICATE_GENERATORS.matches(image) {
+        if self.inference.catalog.generates_certificates(image) {
             return;
         }
 
@@ -489,7 +490,7 @@ impl<'c, 'a> Client<'c, 'a> {
         // Whatever creates a ServiceAccount outside the manifests may bind roles to it too.
         let is_external = found.is_none() && name != "default";
 
-        if keys.any(|key| CLOUD_IDENTITIES.matches(key)) {
+        if keys.any(|key| IDENTITY_KEYS.matches(key)) {
             self.doubt(Cause::ExternalHost, "has an identity in a cloud", span);
         } else if is_external || !is_known(name) {
             let text = "has a ServiceAccount whose roles are unknown";

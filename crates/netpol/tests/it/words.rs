@@ -19,13 +19,6 @@ fn each_list_matches_its_example_but_not_its_counterexample() {
         lists::SERVICE_KEYS,
         lists::LOGIN_KEYS,
         lists::API_KEYS,
-        lists::CLOUD_IDENTITIES,
-        lists::PROXIES,
-        lists::METRICS_PORTS,
-        lists::INJECTOR_KEYS,
-        lists::OPT_OUTS,
-        lists::NODE_DNS_LABELS,
-        lists::CERTIFICATE_GENERATORS,
     ];
     let source = include_str!("../../src/words.rs");
     assert_eq!(

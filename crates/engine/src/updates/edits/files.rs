@@ -1,6 +1,7 @@
 //! Reads the edits to one file.
 
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::words::YAML_FILES;
 use model::{Identity, Object};
 use transition::internal::{ChartUpdate, OtherEdit, Sides};
 use vfs::Tree;
@@ -160,7 +161,7 @@ fn file_id(comparison: &Comparison, path: &str, text: Option<&str>) -> FileId {
 
 /// Returns the documents of both versions. A file that is not YAML is one string.
 fn parse(path: &str, texts: Sides<&str>, file: FileId) -> Sides<Vec<Node>> {
-    let is_yaml = [".yaml", ".yml"].iter().any(|it| path.ends_with(it))
+    let is_yaml = YAML_FILES.matches(path)
         || is_kustomization(path)
         || path.ends_with(".json") && texts.head.contains("\"apiVersion\"");
 

@@ -4,6 +4,7 @@
 //! defines them.
 
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::words::DOCUMENT_FILES;
 use kustomize::git_url::GitUrl;
 use model::{Component, ControllerFlags, Fault, Flags, Problem, Rendered, Spec, State};
 use yaml::Span;
@@ -97,9 +98,7 @@ fn denied_base(component: &Component, flags: &Flags) -> Option<Problem> {
 /// The flag denies access to the directory of a clone. kustomize downloads single files into
 /// memory.
 fn is_cloned(url: &str) -> bool {
-    let is_file = [".yaml", ".yml", ".json"]
-        .iter()
-        .any(|suffix| url.ends_with(suffix));
+    let is_file = DOCUMENT_FILES.matches(url);
     !is_file && GitUrl::parse(url).is_some()
 }
 

@@ -15,21 +15,13 @@ use model::{ControllerFlags, Flags, Object};
 use yaml::Node;
 
 use crate::objects::spec::{HELM_GROUP, items};
+pub(crate) use kubeapi::internal::words::FLUX_CONTROLLERS as CONTROLLERS;
 pub(crate) use operator::{is_component, matches};
 
 pub(crate) const KUSTOMIZE: &str = "kustomize-controller";
 pub(crate) const HELM: &str = "helm-controller";
 pub(crate) const SOURCE: &str = "source-controller";
-pub(crate) const CONTROLLERS: [&str; 7] = [
-    KUSTOMIZE,
-    HELM,
-    SOURCE,
-    "notification-controller",
-    "image-reflector-controller",
-    "image-automation-controller",
-    "source-watcher",
-];
-/// The key of each controller in the values of the flux2 chart.
+/// The key of each controller in the values of the flux2 chart, in the order of [`CONTROLLERS`].
 const CHART_KEYS: [&str; 7] = [
     "kustomizeController",
     "helmController",

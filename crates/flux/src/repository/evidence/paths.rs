@@ -5,6 +5,7 @@ use rustc_hash::FxHashSet;
 use vfs::{Kind, Tree};
 
 use crate::build::generate::FILE_NAMES;
+use crate::heuristics::layout::is_never_deployed;
 use crate::heuristics::script::may_hold_commands;
 use crate::heuristics::words::{
     ABSOLUTE_PATHS, BOOTSTRAP_WORDS, EXAMPLE_SUFFIXES, SCRIPT_SUFFIXES, SYSTEM_PATHS,
@@ -54,7 +55,9 @@ impl<'a> Layout<'a> {
             let name = path.rsplit('/').next().unwrap_or(path);
             let is_chart =
                 || !is_bootstrap(path) && tree.probe(&eco_format!("{path}/Chart.yaml")).is_some();
-            !UNUSED_DIRECTORIES.matches(name.trim_start_matches(['.', '_'])) && !is_chart()
+            !is_never_deployed(name)
+                && !UNUSED_DIRECTORIES.matches(name.trim_start_matches(['.', '_']))
+                && !is_chart()
         });
 
         files.sort();

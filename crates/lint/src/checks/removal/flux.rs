@@ -1,5 +1,6 @@
 //! Recognises the objects that Flux itself consists of.
 
+use kubeapi::internal::words::FLUX_CONTROLLERS;
 use model::{Component, Object, RenderedEntrypoint};
 
 use crate::words;
@@ -28,7 +29,7 @@ pub(crate) fn consequence(
             kubeapi::is_flux(name.split_once('.')?.1)
                 .then_some("every Flux object of this kind is deleted, in all namespaces")
         }
-        ("apps", "Deployment") => (words::FLUX_CONTROLLERS.matches(name)
+        ("apps", "Deployment") => ((name == "flux-operator" || FLUX_CONTROLLERS.contains(&name))
             && (is_labelled || roots.any(|root| root.key.namespace == identity.namespace)))
         .then_some("nothing reconciles this controller's objects or removes their finalizers"),
         ("", "ServiceAccount")

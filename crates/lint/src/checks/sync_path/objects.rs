@@ -1,6 +1,7 @@
 //! The harmless edits of a root, its source, a ServiceAccount and the Service of source-controller.
 
 use catalog::SOURCE_GROUP;
+use kubeapi::internal::words::{IDENTITY_KEYS, OPT_OUTS};
 use model::Object;
 use transition::internal::Sides;
 
@@ -10,17 +11,6 @@ use super::members::{KUSTOMIZE_CONTROLLER, is_suspended};
 
 /// The time in nanoseconds that a fetch may plausibly need.
 const MIN_FETCH_TIMEOUT: model::Duration = 10_000_000_000;
-
-/// Parts of the labels and annotations that give a pod its identity in a cloud.
-const IDENTITY_KEYS: [&str; 7] = [
-    "aadpodidbinding",
-    "amazonaws.com/role",
-    "azure.workload.identity/",
-    "iam.gke.io/",
-    "pod-identity.alibabacloud.com/",
-    "spiffe.io/",
-    "vault.hashicorp.com/",
-];
 
 /// The labels and annotations that assign an object to another controller, or proxy its traffic.
 const ROUTING_KEYS: [&str; 3] = [
@@ -65,11 +55,11 @@ pub(super) fn hazards(object: Sides<&Object>) -> Vec<Hazard> {
 pub(super) fn is_harmless_metadata(edit: &FieldEdit<'_>) -> bool {
     let key = edit.path.last().copied().unwrap_or_default();
     if ROUTING_KEYS.contains(&key) {
-        return edit.keeps("false") || edit.keeps("disabled");
+        return OPT_OUTS.words.iter().any(|value| edit.keeps(value));
     }
 
     // Nothing can depend on an identity that did not exist.
-    edit.old.is_none() || !IDENTITY_KEYS.iter().any(|part| key.contains(part))
+    edit.old.is_none() || !IDENTITY_KEYS.matches(key)
 }
 
 fn is_harmless_in_source(field: &[&str], edit: &FieldEdit<'_>, source: Sides<&Object>) -> bool {

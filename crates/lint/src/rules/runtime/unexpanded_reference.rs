@@ -114,7 +114,8 @@ fn check_references(it: &LinkedContainer<'_>, value: &Node, defined: usize, fact
 fn is_interpreted<'a>(words: impl Iterator<Item = &'a Node>) -> bool {
     words.filter_map(Node::as_str).any(|word| {
         let program = word.rsplit('/').next().unwrap_or(word);
-        words::INTERPRETERS.matches(program)
+        words::SHELLS.matches(program)
+            || program == "envsubst"
             || word.trim().contains('\n')
             || words::EXPANSION_FLAGS.matches(word)
     })

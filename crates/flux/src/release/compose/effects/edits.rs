@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 
 use ecow::EcoString;
 use helm::Data;
+use kubeapi::internal::words::{OFF_VALUES, SWITCHES};
 use model::internal::{EditEffect, EditedValue, Idleness, ValuePath, displaces_list, display_path};
 use yaml::{Node, Span};
 
 use super::layers::Layers;
 use super::path::{self, field_at, joined, printed};
 use super::{Experiment, Probe, knowledge};
-use crate::heuristics::words::{SWITCHES, VERSION_KEYS};
+use crate::heuristics::words::VERSION_KEYS;
 use crate::release::chart::data;
 
 /// The number of changed values of a release that are examined.
@@ -271,7 +272,7 @@ fn is_printed(value: &Data, output: &BTreeSet<&str>) -> bool {
 fn is_off(value: &Data) -> bool {
     match value {
         Data::List(items) => items.is_empty(),
-        _ => matches!(printed(value).as_deref(), Some("" | "false" | "0")),
+        _ => printed(value).is_some_and(|text| OFF_VALUES.matches(&text)),
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use ecow::EcoString;
 use helm::Data;
+use kubeapi::internal::words::SWITCHES;
 use model::internal::{ValueFault, ValuePath, ValueProblem};
 
 use super::Experiment;
@@ -167,7 +168,7 @@ impl Experiment<'_> {
             .filter(|target| is_free(target) && self.fits(value, target));
         let first = moves
             .next()
-            .filter(|_| !COMMON_KEYS.matches(key.as_str()))?;
+            .filter(|_| !SWITCHES.matches(key.as_str()) && !COMMON_KEYS.matches(key.as_str()))?;
         // A scalar is no evidence for one of several places.
         (matches!(value, Data::Map(_)) || moves.next().is_none()).then_some(first)
     }
