@@ -21,8 +21,8 @@ pub use crate::framework::properties::{
 };
 pub use crate::message::{Message, PartKind};
 pub use crate::query::connections::{ConnectionChange, Shift, changes as connection_changes};
-pub use crate::query::mentions::count_mentions;
 pub use crate::query::rejected::Rejected;
+pub use crate::query::setting::count_mentions;
 pub use crate::redact::{complete_fixes, is_untyped_document, mask_of, matcher, with_names_of};
 pub use crate::rules::ids::*;
 pub use crate::run::chart_values::{LocateValue, ValueQuery};

@@ -10,44 +10,6 @@ use catalog::internal::{Position, WordList};
 
 // Settings of programs.
 
-/// The hosts in an address on which a program listens.
-pub(crate) const OWN_HOSTS: WordList = WordList {
-    words: &[
-        "",
-        "0.0.0.0",
-        "[::]",
-        "*",
-        "+",
-        "$(POD_IP)",
-        "127.0.0.1",
-        "localhost",
-    ],
-    position: Position::Whole,
-    ignores_case: false,
-    example: "0.0.0.0",
-    counterexample: "db.shop",
-};
-
-/// The lowercase names of settings with an address on which a program listens.
-pub(crate) const LISTEN_SETTINGS: WordList = WordList {
-    words: &["listen", "bind", "addr"],
-    position: Position::Anywhere,
-    ignores_case: false,
-    example: "--listen-address",
-    counterexample: "db_host",
-};
-
-/// The lowercase names of settings with the port of another host.
-pub(crate) const REMOTE_SETTINGS: WordList = WordList {
-    words: &[
-        "backend", "database", "db_", "external", "remote", "target", "upstream",
-    ],
-    position: Position::Anywhere,
-    ignores_case: false,
-    example: "backend_port",
-    counterexample: "http_port",
-};
-
 /// The lowercase keys of Helm values whose defaults are not printed, because they may be passwords.
 pub(crate) const SECRET_KEYS: WordList = WordList {
     words: &["pass", "secret", "token", "key"],

@@ -9,13 +9,13 @@ mod declared;
 mod evaluate;
 mod generate;
 mod hint;
-mod host;
 mod infer;
 mod network;
 mod policy;
 mod scope;
 mod selector;
 mod service;
+mod strings;
 mod traffic;
 mod unknown;
 mod words;
@@ -33,10 +33,13 @@ pub use workload::Workload;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::address::{ServiceAddress, service_addresses};
-    pub use crate::host::{is_host_key, uncommented_lines};
     pub use crate::infer::{Inference, Inferred, Manifest, Origin};
     pub use crate::policy::{Access, Blocker, POLICY_KINDS, Policies, Selection};
     pub use crate::scope::limit;
+    pub use crate::strings::{
+        Host, LocalAddress, Scalar, Type, Word, classify, is_host_key, is_variable_name, scalars,
+        uncommented_lines, variables, words,
+    };
     pub use crate::traffic::{Call, End, Flow, Outcome, Purpose, Traffic, Written};
     pub use crate::unknown::{Doubt, Summary, doubt, summaries};
 }

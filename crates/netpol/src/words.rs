@@ -155,3 +155,97 @@ pub(crate) const API_KEYS: WordList = WordList {
     example: "GITHUB_TOKEN",
     counterexample: "SESSION_SECRET",
 };
+
+/// The endings of the keys with the names that a route, a certificate or a program serves.
+pub(crate) const SERVED_KEYS: WordList = WordList {
+    words: &["hosts", "hostnames", "dnsnames", "domain"],
+    position: Position::End,
+    ignores_case: true,
+    example: "dnsNames",
+    counterexample: "hostNetwork",
+};
+
+/// The hosts with which a program listens for other pods.
+pub(crate) const WILDCARD_HOSTS: WordList = WordList {
+    words: &["", "0.0.0.0", "[::]", "*", "+", "$(POD_IP)"],
+    position: Position::Whole,
+    ignores_case: false,
+    example: "0.0.0.0",
+    counterexample: "db.shop",
+};
+
+/// The hosts that only the pod itself can reach.
+pub(crate) const LOOPBACK_HOSTS: WordList = WordList {
+    words: &["127.0.0.1", "localhost", "[::1]"],
+    position: Position::Whole,
+    ignores_case: false,
+    example: "localhost",
+    counterexample: "0.0.0.0",
+};
+
+/// The lowercase names of settings with an address on which a program listens.
+pub(crate) const LISTEN_SETTINGS: WordList = WordList {
+    words: &["listen", "bind", "addr"],
+    position: Position::Anywhere,
+    ignores_case: false,
+    example: "--listen-address",
+    counterexample: "db_host",
+};
+
+/// The lowercase names of settings with the port of another host.
+pub(crate) const REMOTE_SETTINGS: WordList = WordList {
+    words: &[
+        "_service_",
+        "backend",
+        "database",
+        "db_",
+        "external",
+        "remote",
+        "target",
+        "upstream",
+    ],
+    position: Position::Anywhere,
+    ignores_case: false,
+    example: "auth_service_port",
+    counterexample: "service_port",
+};
+
+/// The endings of the lowercase keys whose values are namespaces.
+pub(crate) const NAMESPACE_KEYS: WordList = WordList {
+    words: &["namespace", "namespaces", "namespaceoverride"],
+    position: Position::End,
+    ignores_case: false,
+    example: "watch_namespace",
+    counterexample: "namespaceselector",
+};
+
+/// The slips at the start of a URL. A host must follow directly.
+pub(crate) const BROKEN_SCHEMES: WordList = WordList {
+    words: &[
+        "http//",
+        "https//",
+        "http:/",
+        "https:/",
+        "http:://",
+        "https:://",
+        "http:///",
+        "https:///",
+        "htp://",
+        "htps://",
+        "htttp://",
+        "htttps://",
+        "httpss://",
+        "ttp://",
+        "ttps://",
+        "hhttp://",
+        "hhttps://",
+        "http://http://",
+        "http://https://",
+        "https://http://",
+        "https://https://",
+    ],
+    position: Position::Start,
+    ignores_case: false,
+    example: "https//example.org",
+    counterexample: "h2c://example.org",
+};

@@ -14,7 +14,6 @@ pub(crate) mod field_type;
 pub(crate) mod ingress;
 pub(crate) mod installed;
 pub(crate) mod kustomizations;
-pub(crate) mod mentions;
 pub(crate) mod near_misses;
 pub(crate) mod platforms;
 pub(crate) mod rbac;

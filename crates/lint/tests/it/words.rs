@@ -6,9 +6,6 @@ mod lists;
 #[test]
 fn each_list_matches_its_example_but_not_its_counterexample() {
     let all = [
-        lists::OWN_HOSTS,
-        lists::LISTEN_SETTINGS,
-        lists::REMOTE_SETTINGS,
         lists::SECRET_KEYS,
         lists::SECRET_VARIABLES,
         lists::DOCUMENT_FILES,

@@ -6,7 +6,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use yaml::Node;
 
 use super::Inference;
-use crate::host::{Host, Hosts, hosts};
+use crate::strings::{Host, Hosts, hosts};
 use crate::unknown::Cause;
 
 /// The owner of a host name.

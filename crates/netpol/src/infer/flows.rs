@@ -8,10 +8,10 @@ use super::destination::{Destination, stored_hosts};
 use super::references::{INSTALLERS, settings};
 use super::{Activity, Inference, MAX_CONNECTIONS, anyone, describe, is_custom, own_dns_policy};
 use crate::hint::is_external_name;
-use crate::host::{Host, Hosts};
 use crate::network::{Peer, Reason};
 use crate::selector::{is_known, items};
 use crate::service::Port;
+use crate::strings::{Host, Hosts};
 use crate::traffic::{Call, End, Flow, Outcome, Purpose, Traffic, Written};
 use crate::words::{LINK_KEYS, UNCALLED_KEYS};
 

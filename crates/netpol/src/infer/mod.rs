@@ -27,9 +27,9 @@ use yaml::{Node, Span};
 
 use crate::declared::InvalidDeclaration;
 use crate::generate::Direction;
-use crate::host::Hosts;
 use crate::network::{Connection, Network, Peer, Reason};
 use crate::service::{Port, Service};
+use crate::strings::Hosts;
 use crate::traffic::{Call, End, Flow, Purpose};
 use crate::unknown::{Cause, Doubt};
 use crate::workload::Workload;

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use catalog::internal::{Stored, stored_values};
 use catalog::{Resource, Usage};
 use ecow::eco_format;
-use yaml::{Node, Span, Step};
+use yaml::{Node, Span};
 
 use super::destination::{Destination, stored_hosts};
 use super::scraping::is_monitor;
 use super::{Inference, describe, is_custom};
 use crate::generate::Direction;
 use crate::network::{Peer, Reason};
+use crate::strings::{is_variable_name, scalars};
 use crate::unknown::Cause;
 use crate::words::{NON_HOST_KEYS, SERVICE_KEYS};
 
@@ -25,23 +26,14 @@ struct ServiceName<'a> {
     span: Span,
 }
 
-/// Returns the strings of an object that may contain a host, each with its innermost key.
+/// Returns the strings of an object that may contain a host, each with its key.
 pub(super) fn settings(object: &Node) -> Vec<(&str, &Node)> {
-    let mut found = Vec::new();
-    object.each_scalar(&mut |path, value| {
-        let key = path.iter().rev().find_map(|step| match step {
-            Step::Key(key) => Some(*key),
-            Step::Index(_) => None,
-        });
-
-        if let Some(key) = key
-            && value.as_str().is_some()
-            && !NON_HOST_KEYS.matches(key)
-        {
-            found.push((key, value));
-        }
-    });
-    found
+    // A variable such as `IMAGE_PROXY_URL` does have a host.
+    scalars(object)
+        .into_iter()
+        .filter(|it| is_variable_name(it.key) || !NON_HOST_KEYS.matches(it.key))
+        .map(|it| (it.key, it.value))
+        .collect()
 }
 
 /// Collects everything that looks like a reference to a Service.

@@ -3,6 +3,7 @@
 #![cfg(test)]
 
 mod inference;
+mod strings;
 mod words;
 
 use std::collections::BTreeSet;

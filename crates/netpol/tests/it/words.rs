@@ -19,6 +19,13 @@ fn each_list_matches_its_example_but_not_its_counterexample() {
         lists::SERVICE_KEYS,
         lists::LOGIN_KEYS,
         lists::API_KEYS,
+        lists::SERVED_KEYS,
+        lists::WILDCARD_HOSTS,
+        lists::LOOPBACK_HOSTS,
+        lists::LISTEN_SETTINGS,
+        lists::REMOTE_SETTINGS,
+        lists::NAMESPACE_KEYS,
+        lists::BROKEN_SCHEMES,
     ];
     let source = include_str!("../../src/words.rs");
     assert_eq!(

@@ -9,7 +9,7 @@ use yaml::Node;
 use crate::checks::facts::{self, Basis, Facts, Violation, describe};
 use crate::checks::refusals::Refusals;
 use crate::message::message;
-use crate::query::{mentions, storage};
+use crate::query::{setting, storage};
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
 pub(crate) const RULE: Rule = Rule {
@@ -379,8 +379,8 @@ fn check_named_files(it: &LinkedContainer<'_>, facts: &mut Facts) {
     }
 
     for setting in it.settings() {
-        let has_tests = words::FILE_TESTS.matches(mentions::text(&setting));
-        for (_, written) in mentions::paths(&setting) {
+        let has_tests = words::FILE_TESTS.matches(setting::text(&setting));
+        for (_, written) in setting::paths(&setting) {
             let path = absolute(written);
             let Some((mount, files, inner)) = it.locate(&path) else {
                 continue;
@@ -389,7 +389,7 @@ fn check_named_files(it: &LinkedContainer<'_>, facts: &mut Facts) {
 
             // In a file or a script, it may be the path of a URL, or be tested before it is read.
             let is_plain =
-                setting.channel != Channel::File && !mentions::text(&setting).trim().contains('\n');
+                setting.channel != Channel::File && !setting::text(&setting).trim().contains('\n');
             let has_extension = inner.rsplit('/').next().is_some_and(|it| it.contains('.'));
             let basis = if !has_tests && (is_plain || has_extension) {
                 Basis::Inferred

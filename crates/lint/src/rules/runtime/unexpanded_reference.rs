@@ -4,11 +4,12 @@ use ecow::eco_format;
 use kubeapi::internal::workload::references;
 use link::internal::{Channel, LinkedContainer};
 use link::{Linked, items_at, nearest};
+use netpol::internal::is_variable_name;
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Facts, Violation, describe};
 use crate::message::message;
-use crate::query::mentions::{self, is_variable_name};
+use crate::query::setting;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, words};
 
 pub(crate) const RULE: Rule = Rule {
@@ -154,7 +155,7 @@ fn check_shell_syntax(it: &LinkedContainer<'_>, facts: &mut Facts) {
     );
 
     for (index, value) in words.into_iter().enumerate() {
-        for (name, written) in mentions::variables(value.as_str().unwrap_or_default()) {
+        for (name, written) in netpol::internal::variables(value.as_str().unwrap_or_default()) {
             let is_own = it.has_variable(name) == Some(true);
             // Braces may not be meant for a shell: many programs expand them, and so does Flux.
             if written.ends_with('}')
@@ -193,10 +194,10 @@ fn check_scripts(it: &LinkedContainer<'_>, facts: &mut Facts) {
             continue;
         }
 
-        let text = mentions::text(&setting);
+        let text = setting::text(&setting);
         let mut used = std::collections::BTreeMap::<_, (usize, &str)>::new();
-        for (name, written) in
-            mentions::variables(text).filter(|(name, _)| !words::AMBIENT_VARIABLES.matches(name))
+        for (name, written) in netpol::internal::variables(text)
+            .filter(|(name, _)| !words::AMBIENT_VARIABLES.matches(name))
         {
             used.entry(name).or_insert((0, written)).0 += 1;
         }
@@ -233,7 +234,7 @@ fn check_scripts(it: &LinkedContainer<'_>, facts: &mut Facts) {
                 let message = message!(
                     "{} does not set `{name}`, which {} expands",
                     describe(it),
-                    mentions::describe(&setting)
+                    setting::describe(&setting)
                 );
                 Violation::new(basis, setting.value, message)
                     .word(written)

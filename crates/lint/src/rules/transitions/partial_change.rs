@@ -16,7 +16,7 @@ use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Violation, describe};
 use crate::message::message;
-use crate::query::mentions;
+use crate::query::setting;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -41,7 +41,7 @@ struct Place {
 impl Place {
     fn new(setting: &Setting<'_>, key: &str) -> Self {
         Place {
-            setting: mentions::describe(setting),
+            setting: setting::describe(setting),
             key: key.into(),
         }
     }
@@ -131,10 +131,15 @@ impl<'a> Revision<'a> {
         let (mut listening, mut paths) = (BTreeMap::new(), BTreeMap::new());
         for setting in linked.settings() {
             let (value, channel) = (setting.value, setting.channel);
-            for (key, port) in mentions::listening_ports(&setting) {
-                listening.insert((port, Place::new(&setting, key)), value);
+            for word in setting::words(&setting) {
+                // The command of a probe calls its ports.
+                if channel != Channel::Handler
+                    && let Some(port) = word.listening_port()
+                {
+                    listening.insert((i64::from(port), Place::new(&setting, word.key)), value);
+                }
             }
-            for (key, path) in mentions::paths(&setting) {
+            for (key, path) in setting::paths(&setting) {
                 let place = Place::new(&setting, key);
                 paths.insert((absolute(path), place), PathSetting { value, channel });
             }

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use ecow::eco_format;
+use link::internal::Channel;
 use yaml::Node;
 
 use super::{Place, Revision};
 use crate::checks::facts::{Basis, Violation, describe};
 use crate::message::message;
-use crate::query::mentions;
+use crate::query::setting;
 
 /// The addresses that one setting binds.
 struct Binding<'a> {
@@ -22,14 +23,22 @@ type Bindings<'a> = BTreeMap<(Place, Option<i64>), Binding<'a>>;
 fn bindings<'a>(revision: &Revision<'a>) -> Bindings<'a> {
     let mut found = Bindings::new();
     for setting in revision.linked.settings() {
-        for (key, port, is_loopback) in mentions::bindings(&setting) {
+        // The command of a probe calls its addresses.
+        if setting.channel == Channel::Handler {
+            continue;
+        }
+
+        for word in setting::words(&setting) {
+            let Some(address) = word.local_address() else {
+                continue;
+            };
             let binding = found
-                .entry((Place::new(&setting, key), port))
+                .entry((Place::new(&setting, word.key), address.port.map(i64::from)))
                 .or_insert(Binding {
                     is_loopback_only: true,
                     value: setting.value,
                 });
-            binding.is_loopback_only &= is_loopback;
+            binding.is_loopback_only &= address.is_loopback;
         }
     }
     found
@@ -126,7 +135,7 @@ fn misspelling(old: &Revision<'_>, new: &Revision<'_>, name: &str, port: i64) ->
     let settings = new.linked.settings();
     if settings
         .iter()
-        .any(|setting| mentions::text(setting).contains(typo.name.as_str()))
+        .any(|setting| setting::text(setting).contains(typo.name.as_str()))
     {
         return None;
     }

@@ -1,18 +1,22 @@
-//! Finds host names in configuration strings.
+//! The hosts and addresses among the words of a string.
 
 use std::collections::BTreeSet;
 
 use ecow::EcoString;
 
+use super::split::{Joint, Word, words};
 use crate::address::{leading_port, service_addresses};
 use crate::hint::{is_cloud_setting, is_external_name};
-use crate::words::HOST_KEYS;
+use crate::words::{HOST_KEYS, SERVED_KEYS};
 
 /// A host that a string refers to.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Host {
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Host {
+    /// Its name or IP address.
     pub name: EcoString,
+    /// The port after it.
     pub port: Option<u16>,
+    /// The scheme of its URL.
     pub scheme: Option<EcoString>,
     /// Whether a variable or a template supplies the port.
     pub has_unknown_port: bool,
@@ -69,48 +73,28 @@ const MAX_HOSTS: usize = 256;
 /// key such as `DB_HOST`. Comment lines are skipped. Only a generated policy `needs_hints`.
 pub(crate) fn hosts(key: &str, value: &str, needs_hints: bool) -> Hosts {
     let (mut list, mut is_partial) = (BTreeSet::new(), yaml::unknown::contains_part(value));
-    let mut previous = key;
     let mut has_hint = needs_hints && !matches!(value, "" | "false") && is_cloud_setting(key);
 
     // Files are full of dotted words that are no hosts.
     let finds_hints = needs_hints && !value.trim().contains('\n');
-    for line in uncommented_lines(value) {
-        let mut words = words(line).filter(|(word, _)| *word != ":");
-        while let Some((word, has_punctuation)) = words.next() {
-            if word == "host" && is_access_rule(words.clone().map(|(word, _)| word)) {
-                previous = "";
-                continue;
+    for word in words(key, value) {
+        let text = word.text;
+        match word.host() {
+            Some(host) if yaml::unknown::contains_part(&host.name) => {}
+            Some(host) => {
+                list.insert(host);
             }
-
-            // Without a colon or a dot, only its key makes a word a host.
-            if !has_punctuation && !is_host_key(previous) && !word.starts_with("--") {
-                previous = word;
-                continue;
+            None => {
+                is_partial |= has_service(text);
+                has_hint |= finds_hints
+                    && (is_external_name(text) || text.starts_with("--") && is_cloud_setting(text));
             }
-
-            let has_service = word.as_bytes().windows(4).any(|part| part == b".svc");
-            let may_be_host =
-                has_service || word.as_bytes().contains(&b':') || is_host_key(previous);
-            let found = may_be_host
-                .then(|| host(word, previous))
-                .flatten()
-                .or_else(|| has_service.then(|| embedded_host(word))?);
-            is_partial |= found.is_none() && has_service;
-            has_hint |= finds_hints
-                && found.is_none()
-                && (is_external_name(word) || word.starts_with("--") && is_cloud_setting(word));
-            list.extend(found.filter(|host| !yaml::unknown::contains_part(&host.name)));
-
-            if list.len() == MAX_HOSTS {
-                return Hosts {
-                    list,
-                    is_partial: true,
-                    has_hint,
-                };
-            }
-            previous = word;
         }
-        previous = "";
+
+        if list.len() == MAX_HOSTS {
+            is_partial = true;
+            break;
+        }
     }
 
     Hosts {
@@ -145,25 +129,34 @@ fn is_access_rule<'a>(words: impl Iterator<Item = &'a str>) -> bool {
         })
 }
 
-/// Splits a line into words, and tells whether each has a colon or a dot.
-fn words(mut rest: &str) -> impl Iterator<Item = (&str, bool)> + Clone {
-    let is_separator = |c: char| {
-        matches!(
-            c,
-            '"' | '\'' | '`' | ',' | ';' | '=' | '[' | ']' | '<' | '>' | '|'
-        ) || c.is_whitespace()
-    };
-    std::iter::from_fn(move || {
-        rest = rest.trim_start_matches(is_separator);
-        let mut has_punctuation = false;
-        let end = rest.find(|c| {
-            has_punctuation |= matches!(c, ':' | '.');
-            is_separator(c)
-        });
-        let word;
-        (word, rest) = rest.split_at(end.unwrap_or(rest.len()));
-        (!word.is_empty()).then_some((word, has_punctuation))
-    })
+impl Word<'_> {
+    /// Reads it as a host or an address.
+    pub(super) fn host(self) -> Option<Host> {
+        let has_key = self.joint != Joint::Break && is_host_key(self.key);
+        if has_key && self.key == "host" && self.joint == Joint::Space {
+            let rest = self.rest.split_whitespace();
+            if is_access_rule(std::iter::once(self.text).chain(rest)) {
+                return None;
+            }
+        }
+
+        if has_service(self.text) {
+            host(self.text, has_key).or_else(|| embedded_host(self.text))
+        } else if has_key || self.text.as_bytes().contains(&b':') {
+            host(self.text, has_key)
+        } else {
+            None
+        }
+    }
+
+    /// Reads it as a name under which something is served, and which nobody need call.
+    pub(super) fn served_host(self) -> Option<Host> {
+        (self.text.contains('.') && SERVED_KEYS.matches(self.key)).then(|| host(self.text, true))?
+    }
+}
+
+fn has_service(word: &str) -> bool {
+    word.as_bytes().windows(4).any(|part| part == b".svc")
 }
 
 /// Returns the Service in a word of an unknown syntax.
@@ -184,14 +177,7 @@ fn embedded_host(word: &str) -> Option<Host> {
     })
 }
 
-/// Returns the lines that are not comments in common configuration formats.
-pub fn uncommented_lines(text: &str) -> impl Iterator<Item = &str> {
-    text.lines()
-        .map(str::trim_start)
-        .filter(|line| !line.starts_with(['#', ';']) && !line.starts_with("//"))
-}
-
-fn host(word: &str, key: &str) -> Option<Host> {
+fn host(word: &str, has_key: bool) -> Option<Host> {
     let (scheme, rest) = match word.as_bytes().windows(3).position(|part| part == b"://") {
         Some(end) => (Some(&word[..end]), &word[end + 3..]),
         None => (None, word),
@@ -217,7 +203,7 @@ fn host(word: &str, key: &str) -> Option<Host> {
     let is_host = is_name
         && (scheme.is_some()
             || port.is_some()
-            || is_host_key(key)
+            || has_key
             || service_addresses(name).next().is_some());
 
     is_host.then(|| Host {
