@@ -14,6 +14,7 @@ use yaml::SourceMap;
 
 use crate::message::Message;
 use crate::phrases;
+use crate::query::added_strings::{self, AddedString};
 use crate::query::connections::{self, Connections};
 use crate::query::counterparts::Counterparts;
 use crate::query::dependents::Dependents;
@@ -36,6 +37,8 @@ pub(crate) struct ChangeSet<'a> {
     pub rejected: Rejected,
     /// The clusters whose connections may differ.
     pub connections: Vec<Connections<'a>>,
+    /// The typed words that it adds.
+    pub strings: Vec<AddedString<'a>>,
     /// The files that the spans of the base refer to.
     pub base_sources: &'a SourceMap,
     deleted: FxHashSet<ObjectId>,
@@ -87,6 +90,7 @@ impl<'a> ChangeSet<'a> {
             rejected: newly_rejected(revisions, compared, &diagnostics),
             diagnostics,
             connections: connections::compare(base, head, &counterparts),
+            strings: added_strings::collect(base, head, &counterparts),
             base_sources,
             deleted: transition.deleted().collect(),
             counterparts,

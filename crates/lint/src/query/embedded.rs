@@ -49,11 +49,20 @@ pub(crate) fn value_in(span: Span, path: &[Step<'_>], source_map: &SourceMap) ->
 
 /// Whether the source text of a string has no variable.
 pub(crate) fn is_verbatim(value: &Node, source_map: &SourceMap) -> bool {
+    source_has(value, source_map, |text| !text.contains("${"))
+}
+
+/// Whether a node has source text that passes a test.
+pub(crate) fn source_has(
+    value: &Node,
+    source_map: &SourceMap,
+    test: impl Fn(&str) -> bool,
+) -> bool {
     source_map.resolve(value.span).is_some_and(|span| {
         let file = source_map.get(span.file);
         let source = file
             .as_ref()
             .and_then(|it| it.text.get(span.start as usize..span.end as usize));
-        source.is_some_and(|it| !it.contains("${"))
+        source.is_some_and(test)
     })
 }

@@ -1,5 +1,6 @@
 //! Questions about an entrypoint, a change or a cluster. They return data, and report nothing.
 
+pub(crate) mod added_strings;
 pub(crate) mod affinity;
 pub(crate) mod assertion;
 pub(crate) mod cascade;
@@ -14,6 +15,7 @@ pub(crate) mod field_type;
 pub(crate) mod ingress;
 pub(crate) mod installed;
 pub(crate) mod kustomizations;
+pub(crate) mod namespaces;
 pub(crate) mod near_misses;
 pub(crate) mod platforms;
 pub(crate) mod rbac;

@@ -38,6 +38,10 @@ fn each_list_matches_its_example_but_not_its_counterexample() {
         lists::CONFIG_MAP_REFERENCES,
         lists::EDIT_WARNINGS,
         lists::GENERATED_MARKERS,
+        lists::URL_KEYS,
+        lists::KUBERNETES_NAMESPACES,
+        lists::OPTIONAL_NAMESPACES,
+        lists::NAMESPACE_KEYWORDS,
     ];
     let source = include_str!("../../src/words.rs");
     assert_eq!(

@@ -28,6 +28,8 @@ pub(crate) const RULE: Rule = Rule {
 struct Malformed(Vec<usize>);
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    sink.check_change(crate::checks::added_strings::syntax);
+
     let mut objects = Vec::from_iter(
         sink.change()
             .into_iter()

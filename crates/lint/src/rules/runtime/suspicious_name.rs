@@ -8,6 +8,7 @@ use link::internal::{Slip, Suspect, Suspicion};
 
 use crate::advice::correction::{self, Witnesses, distinct, written};
 use crate::advice::misspelt_name::{self, context, is_in_use};
+use crate::checks::added_strings;
 use crate::checks::broken_reference::target_key;
 use crate::framework::supersession::Topic;
 use crate::message::message;
@@ -25,6 +26,9 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    sink.check_change(added_strings::namespaces);
+    sink.check_change(added_strings::served_domains);
+
     let mut by_target: BTreeMap<_, Vec<&Suspect>> = BTreeMap::new();
     for suspect in link::internal::suspects(linked) {
         by_target

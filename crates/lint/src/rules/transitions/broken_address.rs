@@ -1,18 +1,21 @@
 //! FL-D017: an address no longer names a Service and one of its ports.
 
 use ecow::{EcoString, eco_format};
+use link::internal::LinkedContainer;
 use link::{Deployed, is_typo};
 use model::Identity;
 use netpol::internal::{Call, Outcome, Written};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{Node, Span};
 
+use crate::checks::added_strings;
 use crate::checks::facts::{self, Basis, Violation};
 use crate::framework::supersession::Topic;
 use crate::message::message;
 use crate::query::change_set::Before;
 use crate::query::connections::Connections;
-use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
+use crate::query::setting;
+use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-D017",
@@ -28,6 +31,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     for cluster in &change.connections {
         check_cluster(change, cluster, sink);
     }
+    added_strings::cluster_domains(change, sink);
 }
 
 fn check_cluster(change: &ChangeSet<'_>, cluster: &Connections<'_>, sink: &mut Sink<'_>) {
@@ -186,16 +190,46 @@ impl<'a> Failure<'a> {
         basis.is_reported(before)
     }
 
+    /// Whether the address evidently decides the port that is called.
+    fn states_port(&self, service: Deployed<'_>) -> bool {
+        let call = self.call;
+        let is_setting = call.written == Written::Setting;
+        if call.port.is_some() {
+            // `redis:7` is an image.
+            let has_key = is_setting && netpol::internal::is_host_key(&call.key);
+            return call.has_scheme || call.host.contains('.') || has_key;
+        }
+
+        // A URL without a port may get it from another setting, which only a workload would show.
+        let has_url_key = words::URL_KEYS.matches(&call.key);
+        if !is_setting || !has_url_key || self.client.pod_spec().is_none() {
+            return false;
+        }
+
+        let entries = service.items(&["spec", "ports"]).iter();
+        let ports: Vec<_> = entries
+            .filter_map(|entry| entry.get("port")?.text())
+            .collect();
+        let containers = LinkedContainer::all(self.change.head, self.client);
+        let mut settings = containers.flat_map(|container| container.settings());
+        let has_port = settings.any(|setting| {
+            ports
+                .iter()
+                .any(|port| setting::text(&setting).contains(port.as_str()))
+        });
+
+        // Many programs are told their own address, and do not call it.
+        let backends = self.change.head.backends(service).unwrap_or_default();
+        !has_port && backends.iter().all(|backend| backend.id != self.client.id)
+    }
+
     fn missing_port(
         &self,
         service: Deployed<'_>,
         port: u16,
         has_held: bool,
     ) -> Option<Description> {
-        let call = self.call;
-        // `redis:7` is an image, and a URL without a port may get it from another setting.
-        let is_address = call.port.is_some() && (call.has_scheme || call.host.contains('.'));
-        if !has_held && !self.is_evident(is_address) {
+        if !has_held && !self.is_evident(self.states_port(service)) {
             return None;
         }
 

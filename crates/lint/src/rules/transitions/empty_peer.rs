@@ -10,6 +10,7 @@ use transition::internal::Sides;
 use crate::checks::facts::{self, Basis, Violation};
 use crate::message::message;
 use crate::query::connections::Connections;
+use crate::query::namespaces::known_namespaces;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -154,19 +155,6 @@ fn added(
         .help("correct the name, or list the namespace under `externals.namespaces`")
         .replace_with(nearest(namespace, namespaces.iter().copied()));
     Some(violation)
-}
-
-/// Returns the namespaces that the repository creates or uses, with duplicates.
-fn known_namespaces<'a>(linked: &'a Linked<'a>, cluster: &'a str) -> Vec<&'a str> {
-    let created = linked.exports.namespaces(cluster).into_iter();
-    let components = linked.world.components.iter();
-    let targeted = components.filter_map(|component| component.default_namespace());
-
-    let mut namespaces = linked.populated_namespaces(cluster);
-    namespaces.extend(created.map(|name| name.as_str()));
-    namespaces.extend(targeted.map(|name| name.as_str()));
-    namespaces.extend(kubeapi::BUILTIN_NAMESPACES);
-    namespaces
 }
 
 /// Describes a new selection whose labels match nothing in the known `namespaces`.
