@@ -449,3 +449,57 @@ pub(crate) const NAMESPACE_KEYWORDS: WordList = WordList {
     example: "all",
     counterexample: "default",
 };
+
+/// The settings for the main port of a program, in lower case and without separators.
+pub(crate) const MAIN_PORT_SETTINGS: WordList = WordList {
+    words: &[
+        "port",
+        "appport",
+        "httpport",
+        "listenport",
+        "serverport",
+        "webport",
+        "listen",
+        "listenaddr",
+        "listenaddress",
+        "weblistenaddress",
+    ],
+    position: Position::Whole,
+    ignores_case: false,
+    example: "serverport",
+    counterexample: "smtpport",
+};
+
+/// Parts of the names of ports that a program serves beside its main one, other than metrics.
+pub(crate) const AUXILIARY_PORTS: WordList = WordList {
+    words: &[
+        "admin",
+        "debug",
+        "health",
+        "management",
+        "probe",
+        "status",
+        "webhook",
+    ],
+    position: Position::Anywhere,
+    ignores_case: false,
+    example: "healthz",
+    counterexample: "http",
+};
+
+/// The directories in which the image, the kubelet or an injected agent provides files.
+pub(crate) const PROVIDED_PATHS: WordList = WordList {
+    words: &[
+        "/dev/",
+        "/etc/ssl/",
+        "/proc/",
+        "/run/",
+        "/tmp/",
+        "/var/run/",
+        "/vault/",
+    ],
+    position: Position::Start,
+    ignores_case: false,
+    example: "/var/run/secrets/ca.crt",
+    counterexample: "/etc/app/ca.crt",
+};

@@ -19,6 +19,7 @@ use crate::query::connections::{self, Connections};
 use crate::query::counterparts::Counterparts;
 use crate::query::dependents::Dependents;
 use crate::query::rejected::Rejected;
+use crate::query::services::{self, Services};
 
 /// Everything that is known about the change to one entrypoint. It does not depend on which rules
 /// run, and nothing is added after its construction.
@@ -175,6 +176,11 @@ impl<'a> ChangeSet<'a> {
     /// Whether the change touches anything that an object can refer to without a namespace.
     pub fn is_near(&self, object: Deployed<'_>) -> bool {
         self.counterparts.is_near(object)
+    }
+
+    /// Returns the Services of one revision in the namespaces that the change touches.
+    pub fn services(&self, revision: &Linked<'a>) -> Services<'a> {
+        services::by_workload(revision, |service| self.is_near(service))
     }
 
     /// Whether an object of the base is or may be deleted.

@@ -20,6 +20,7 @@ pub(crate) mod near_misses;
 pub(crate) mod platforms;
 pub(crate) mod rbac;
 pub(crate) mod rejected;
+pub(crate) mod services;
 pub(crate) mod setting;
 pub(crate) mod storage;
 pub(crate) mod syntax;

@@ -42,6 +42,9 @@ fn each_list_matches_its_example_but_not_its_counterexample() {
         lists::KUBERNETES_NAMESPACES,
         lists::OPTIONAL_NAMESPACES,
         lists::NAMESPACE_KEYWORDS,
+        lists::MAIN_PORT_SETTINGS,
+        lists::AUXILIARY_PORTS,
+        lists::PROVIDED_PATHS,
     ];
     let source = include_str!("../../src/words.rs");
     assert_eq!(

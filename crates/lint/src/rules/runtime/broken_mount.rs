@@ -1,5 +1,7 @@
 //! FL-R034: a container does not get a file that it mounts or names.
 
+mod new_paths;
+
 use ecow::eco_format;
 use kubeapi::internal::workload::{Mount, absolute, below, known, references};
 use link::internal::{Channel, Files, LinkedContainer};
@@ -23,6 +25,8 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    sink.check_change(new_paths::check);
+
     let refusals = Refusals::new(linked, sink);
     facts::check(
         linked,

@@ -1,5 +1,7 @@
 //! FL-R036: a Service, liveness probe or hook names a port that the containers do not have.
 
+mod numbers;
+
 use ecow::eco_format;
 use kubeapi::internal::workload::known;
 use link::internal::lacks_port;
@@ -22,6 +24,8 @@ pub(crate) const RULE: Rule = Rule {
 };
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    sink.check_change(numbers::check);
+
     let refusals = Refusals::new(linked, sink);
     facts::check_containers(linked, sink, |it, facts| {
         for (handler, port) in it.container.handler_ports() {

@@ -9,13 +9,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::workload::absolute;
 use link::internal::{Channel, LinkedContainer, Setting};
-use link::{Deployed, Linked};
-use model::ObjectId;
-use rustc_hash::FxHashMap;
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Violation, describe};
 use crate::message::message;
+use crate::query::services::Services;
 use crate::query::setting;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
@@ -72,12 +70,9 @@ struct PathSetting<'a> {
     channel: Channel,
 }
 
-/// The Services of each workload.
-type Services<'a> = FxHashMap<ObjectId, Vec<Deployed<'a>>>;
-
 fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
-    let old_services = services(change, change.base);
-    let new_services = services(change, change.head);
+    let old_services = change.services(change.base);
+    let new_services = change.services(change.head);
 
     // An unedited workload can be affected through its ConfigMaps and Services.
     for workload in facts::running(change.head).filter(|it| change.is_near(*it)) {
@@ -111,19 +106,6 @@ fn check_container(old: &Revision<'_>, new: &Revision<'_>, sink: &mut Sink<'_>) 
             facts::report(sink, new.linked.owner, &key, violation);
         }
     }
-}
-
-/// Returns the Services of one revision in the namespaces that the change touches.
-fn services<'a>(change: &ChangeSet<'_>, linked: &Linked<'a>) -> Services<'a> {
-    let mut found = Services::default();
-    for service in linked.objects_of_kind("", "Service") {
-        if change.is_near(service) {
-            for workload in linked.backends(service).unwrap_or_default() {
-                found.entry(workload.id).or_default().push(service);
-            }
-        }
-    }
-    found
 }
 
 impl<'a> Revision<'a> {
