@@ -1,6 +1,7 @@
 //! Finds the entrypoint that a cluster syncs, so that a wrong context cannot replace a record.
 
 use engine::{Error, Project};
+use flux::internal::RepositoryUrl;
 use model::{Artifact, RenderedEntrypoint, Spec};
 
 use crate::inventory::{Inventory, KUSTOMIZATION};
@@ -86,7 +87,7 @@ fn compare(
         remotes
             .iter()
             .map(|url| url.as_str())
-            .filter(|url| url.contains(':') && !url.starts_with("file:")),
+            .filter(|url| RepositoryUrl::on_server(url).is_some()),
     );
 
     let is_listed = inventory.lacks(KUSTOMIZATION)
@@ -163,18 +164,7 @@ fn compare_urls(live: &str, own: &[&str]) -> Match {
 
 /// Returns the path of a URL. Hosts differ between SSH, HTTPS and the cluster's own network.
 fn repository_name(url: &str) -> String {
-    let url = without_credentials(url).to_lowercase();
-    let split = match url.split_once("://") {
-        Some((_, address)) => address.split_once('/'),
-        None => url.split_once(':'),
-    };
-    let (_, path) = split.unwrap_or_default();
-
-    // Azure DevOps and Bitbucket add these for one protocol only.
-    let parts: Vec<_> = segments(path)
-        .filter(|part| !matches!(*part, "v3" | "_git" | "scm"))
-        .collect();
-    parts.join("/").trim_end_matches(".git").to_owned()
+    RepositoryUrl::new(&without_credentials(url)).full_name()
 }
 
 fn segments(path: &str) -> impl Iterator<Item = &str> {

@@ -79,7 +79,7 @@ pub use walk::{render, render_cached, render_with_args};
 pub mod internal {
     pub use crate::cache::{Unstored, evict, retained, summaries};
     pub use crate::entrypoint::owners::{Scanned, owners};
-    pub use crate::inputs::mirror::url::canonical_url;
+    pub use crate::inputs::mirror::url::{RepositoryUrl, canonical_url};
     pub use crate::inputs::mirror::{CopyOrigin, open_index};
     pub use crate::inputs::records::Records;
     pub use crate::objects::controllers::arguments::{ArgumentFault, BadArgument};

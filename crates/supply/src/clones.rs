@@ -5,7 +5,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use ecow::EcoString;
-use flux::internal::canonical_url;
+use flux::internal::RepositoryUrl;
 use flux::{Certainty, Checkout, LookupFailure, Mirror, SourceRequest};
 use source::internal::{LocalClone, Remote};
 use vfs::Tree;
@@ -40,7 +40,11 @@ impl FromStr for CloneMirror {
         }
 
         // No source can name the path from which a clone was made.
-        if url.is_none() && !remotes.iter().any(|it| it.url.contains(':')) {
+        if url.is_none()
+            && !remotes
+                .iter()
+                .any(|it| RepositoryUrl::on_server(&it.url).is_some())
+        {
             return Err(format!(
                 "the clone has no remote with a URL; add the source's `spec.url`, as in --clone URL={directory}"
             ));
@@ -56,11 +60,11 @@ impl FromStr for CloneMirror {
 impl CloneMirror {
     /// Resolves a reference, or returns `None` for the URL of another repository.
     fn resolve(&self, url: &str, reference: &str) -> Option<Result<EcoString, EcoString>> {
-        let url = canonical_url(url);
+        let url = RepositoryUrl::new(url);
         let remote = self
             .remotes
             .iter()
-            .find(|it| canonical_url(&it.url) == url)?;
+            .find(|it| RepositoryUrl::new(&it.url) == url)?;
         Some(
             self.local
                 .commit(&remote.name, reference, &flux::artifact_tag),

@@ -10,7 +10,7 @@ use vfs::internal::below;
 use vfs::{Kind, Tree};
 
 use crate::heuristics::words::EXAMPLE_DIRECTORIES;
-use crate::inputs::mirror::url::{canonical_url, host_name, split_host};
+use crate::inputs::mirror::url::{RepositoryUrl, canonical_url};
 use crate::repository::files::{Address, Listings, Publication, publications};
 
 /// The names under which a fleet can refer to a tenant's repository.
@@ -59,17 +59,15 @@ impl Tenant {
         tenant
     }
 
-    /// Whether a Git URL is that of the tenant. SSH and HTTPS can use different ports.
+    /// Whether a Git URL is that of the tenant.
     pub fn has_url(&self, url: &str) -> bool {
-        let url = canonical_url(url);
-        let is_remote = self.remotes.iter().any(|remote| {
-            let remote = canonical_url(remote);
-            host_name(&remote) == host_name(&url)
-                && split_host(&remote)
-                    .1
-                    .eq_ignore_ascii_case(split_host(&url).1)
-        });
-        is_remote || self.named.iter().any(|(source, _)| is_url(source, &url))
+        let address = RepositoryUrl::new(url);
+        self.remote_urls().any(|remote| remote == address)
+            || self.named.iter().any(|(source, _)| is_url(source, url))
+    }
+
+    fn remote_urls(&self) -> impl Iterator<Item = RepositoryUrl> {
+        self.remotes.iter().map(|url| RepositoryUrl::new(url))
     }
 
     /// Whether a Git reference is the branch that receives the change.
@@ -149,12 +147,12 @@ impl Tenant {
 /// Whether a URL is in the namespace that a Git server gives to the owner of `remote`. Elsewhere,
 /// the same name can be someone else's.
 fn has_same_owner(remote: &str, url: &str) -> bool {
-    let remote = canonical_url(remote).to_lowercase();
-    let url = canonical_url(url).to_lowercase();
-    let Some((owner, _)) = split_host(&remote).1.rsplit_once('/') else {
+    let (remote, url) = (RepositoryUrl::new(remote), RepositoryUrl::new(url));
+    let repository = remote.full_name();
+    let Some((owner, _)) = repository.rsplit_once('/') else {
         return false;
     };
-    let (server, host, path) = (host_name(&remote), host_name(&url), split_host(&url).1);
+    let (server, host, path) = (remote.host(), url.host(), &url.full_name());
 
     // GitHub Pages and GitLab Pages have the top-level owner in the host name.
     if let ("github.com", Some((account, "github.io")))

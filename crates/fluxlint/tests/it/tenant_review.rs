@@ -546,3 +546,34 @@ fn unsupported_flags_are_refused() {
         repos.expect(command, 2, &["cannot be used with", "--fleet"]);
     }
 }
+
+#[test]
+fn a_tenant_and_a_clone_are_recognised_over_any_protocol() {
+    let repos = Repositories::new();
+    repos
+        .tenant
+        .write("deploy/claim.yaml", format!("{CLAIM}sepc: 1\n"));
+    repos.tenant.commit();
+
+    for (remote, url, is_same) in [
+        ("ssh://git@git.example.org:2222/Team/shop.git", URL, true),
+        (
+            "git@ssh.git.example.org:v3/team/web/shop",
+            "https://git.example.org/team/web/_git/shop",
+            true,
+        ),
+        ("https://git.example.org/scm/team/shop.git", URL, true),
+        ("https://other.example.org/team/shop", URL, false),
+    ] {
+        repos.tenant.git(&["remote", "set-url", "origin", remote]);
+        repos
+            .fleet
+            .write("cluster/source.yaml", GIT_SOURCE.replace(URL, url));
+        repos.expect("check --fail-on warning", if is_same { 1 } else { 2 }, &[]);
+
+        let check = fluxlint(&["check"]).arg("--clone").arg(repos.tenant.path());
+        let output = check.current_dir(repos.fleet.path()).output().unwrap();
+        let text = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(text.contains("sepc"), is_same, "{remote}: {text}");
+    }
+}

@@ -39,6 +39,48 @@ pub fn canonical_url(url: &str) -> EcoString {
     }
 }
 
+/// The address of a repository, without the parts that depend on the protocol.
+pub struct RepositoryUrl(EcoString);
+
+impl RepositoryUrl {
+    /// Parses any URL that [`canonical_url`] accepts.
+    pub fn new(url: &str) -> Self {
+        RepositoryUrl(canonical_url(url))
+    }
+
+    /// Parses the URL of a Git remote, unless that is a directory.
+    pub fn on_server(url: &str) -> Option<Self> {
+        (url.contains(':') && !url.starts_with("file:")).then(|| Self::new(url))
+    }
+
+    /// Returns the name of the server, which can have another port or a subdomain for SSH.
+    pub fn host(&self) -> &str {
+        let host = host_name(&self.0);
+        host.strip_prefix("ssh.").unwrap_or(host)
+    }
+
+    /// Returns the path as it is written, without `.git`.
+    pub fn path(&self) -> &str {
+        split_host(&self.0).1
+    }
+
+    /// Returns the path in the form in which it is compared.
+    pub fn full_name(&self) -> String {
+        // Azure DevOps and Bitbucket add these segments for one protocol only.
+        let path = self.path().to_lowercase().replace("/_git/", "/");
+        match path.split_once('/') {
+            Some(("v3" | "scm", rest)) if rest.contains('/') => rest.into(),
+            _ => path,
+        }
+    }
+}
+
+impl PartialEq for RepositoryUrl {
+    fn eq(&self, other: &Self) -> bool {
+        self.host() == other.host() && self.full_name() == other.full_name()
+    }
+}
+
 /// Splits a result of [`canonical_url`] into the host with its port, and the path.
 pub(crate) fn split_host(address: &str) -> (&str, &str) {
     let rest = address.strip_prefix("oci://").unwrap_or(address);

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use engine::{Error, OpenOptions, Project};
+use flux::internal::RepositoryUrl;
 use init::internal::Fleet;
 use source::internal::LocalClone;
 
@@ -84,15 +85,15 @@ impl Location {
         let below = root.strip_prefix(top).unwrap_or(Path::new(""));
 
         let clone = LocalClone::open(top).map_err(|it| it.to_string())?;
-        let mut urls = clone.remotes().iter().map(|it| &it.url);
-        let url = urls.find(|it| it.contains(':') && !it.starts_with("file:"));
-        let url = flux::internal::canonical_url(url.ok_or("it has no remote on a server")?);
-        let (host, repository) = url.split_once('/').unwrap_or_default();
+        let url = clone
+            .remotes()
+            .iter()
+            .find_map(|it| RepositoryUrl::on_server(&it.url))
+            .ok_or("it has no remote on a server")?;
 
         Ok(Location {
-            // One server has different ports for SSH and HTTPS.
-            host: host.split(':').next().unwrap_or_default().into(),
-            repository: repository.into(),
+            host: url.host().into(),
+            repository: url.path().into(),
             directory: below
                 .to_string_lossy()
                 .replace(std::path::MAIN_SEPARATOR, "/"),
