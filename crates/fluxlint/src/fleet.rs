@@ -16,10 +16,9 @@ pub fn open_tenant(args: &RepoArgs) -> Result<Project, Error> {
 
 /// Prints the sources that may publish a chart of the tenant, but were not matched.
 fn suggest_sources(snapshot: &Snapshot) {
-    for key in namesake_sources(snapshot) {
-        let source = format!("{}/{}/{}", key.kind, key.namespace, key.name);
+    for url in namesake_sources(snapshot) {
         output::eprint(&snapshot.redactor().message(&format!(
-            "note: a chart of this repository was not used for `{source}`, because only its name matches; if you publish it there, pass `--fleet-source {source}`"
+            "note: a chart of this repository was not used for `{url}`, because only its name matches; if you publish it there, pass `--fleet-source {url}`"
         )));
     }
 }

@@ -216,8 +216,8 @@ pub fn tenant_readers(snapshot: &Snapshot) -> BTreeMap<&str, Vec<&ComponentKey>>
     all
 }
 
-/// Returns the sources with a chart that has only its name in common with one of the tenant.
-pub fn namesake_sources(snapshot: &Snapshot) -> BTreeSet<&SourceKey> {
+/// Returns the addresses of the charts that have only their name in common with one of the tenant.
+pub fn namesake_sources(snapshot: &Snapshot) -> BTreeSet<&EcoString> {
     let mut sources = BTreeSet::new();
     for rendered in snapshot.entrypoints() {
         for (id, _) in rendered.iter() {

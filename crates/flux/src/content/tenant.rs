@@ -8,10 +8,12 @@ use model::SourceKey;
 use yaml::Span;
 
 use super::{Content, SourceTable, reference};
+use crate::inputs::mirror::url::storable_url;
 use crate::objects::source::definition::{FileFilter, IgnoreRules, SourceDefinition};
 use crate::release::chart::{ChartLocation, SharedTree};
 use crate::repository::mount::mounted;
 use crate::repository::tenant::{TENANT_DIRECTORY, tenant_path};
+use crate::repository::tenant_names::chart_url;
 use crate::support::in_cluster::InCluster;
 
 impl SourceTable<'_> {
@@ -58,17 +60,15 @@ impl SourceTable<'_> {
         tenant.chart(key, &url, &name)
     }
 
-    /// Whether a registry's chart has only its name in common with one of the tenant.
-    pub fn has_namesake(&self, cluster: &EcoString, key: &SourceKey, name: &str) -> bool {
-        let Some(tenant) = self.workspace.tenant else {
-            return false;
-        };
-        self.registry_chart(cluster, key, name)
-            .is_some_and(|(url, name)| {
-                tenant.has_chart(&name)
-                    && tenant.chart(key, &url, &name).is_none()
-                    && tenant.published(&key.kind, &url).is_none()
-            })
+    /// Returns the address of a registry's chart that has only its name in common with one of the
+    /// tenant.
+    pub fn namesake(&self, cluster: &EcoString, key: &SourceKey, name: &str) -> Option<EcoString> {
+        let tenant = self.workspace.tenant?;
+        let (url, name) = self.registry_chart(cluster, key, name)?;
+        let is_namesake = tenant.has_chart(&name)
+            && tenant.chart(key, &url, &name).is_none()
+            && tenant.published(&key.kind, &url).is_none();
+        is_namesake.then(|| chart_url(key, &storable_url(&url), &name))
     }
 
     /// Returns the URL of a registry, and the name in the `Chart.yaml` of its chart.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use config::RepoSource;
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
 use model::SourceKey;
 use vfs::internal::below;
 use vfs::{Kind, Tree};
@@ -92,23 +92,27 @@ impl Tenant {
             Some(directory) if key.kind == "OCIRepository" => own
                 .filter(|_| directory.is_empty())
                 .or(Some(directory.clone())),
-            // A chart can print the values of its releases, so its name alone must not select them.
-            // Naming the sources also excludes another chart of the same owner.
-            None if !self.named.is_empty() || !self.shares_owner(url) => None,
-            _ => own,
+            Some(_) => own,
+            None => {
+                // A chart can print the values of its releases, and any team can add a chart of any
+                // name. So only the user, or the name of the repository, may select those releases.
+                let url = chart_url(key, url, name);
+                let is_own = if self.named.is_empty() {
+                    let url = RepositoryUrl::new(&url);
+                    self.remote_urls().any(|remote| {
+                        has_same_owner(&remote, &url) && is_named_after(&remote, &url)
+                    })
+                } else {
+                    self.named.iter().any(|(source, _)| is_url(source, &url))
+                };
+                if is_own { own } else { None }
+            }
         }
     }
 
     /// Whether the tenant has a chart of this name.
     pub(crate) fn has_chart(&self, name: &str) -> bool {
         self.charts.contains_key(name)
-    }
-
-    /// Whether a registry belongs to the owner of a Git remote, which no change can edit.
-    fn shares_owner(&self, url: &str) -> bool {
-        self.remotes
-            .iter()
-            .any(|remote| has_same_owner(remote, url))
     }
 
     /// Returns the directory from which a pipeline of the tenant builds an artifact.
@@ -120,34 +124,47 @@ impl Tenant {
             is_overridden: false,
         };
 
-        // A destination such as `ghcr.io/$REPOSITORY` matches the artifacts of other teams too.
-        let has_own_name = self.remotes.iter().any(|remote| {
-            let remote = canonical_url(remote);
-            let name = remote.rsplit('/').next().unwrap_or_default();
-            address
-                .url
-                .split('/')
-                .any(|it| it.eq_ignore_ascii_case(name))
-        });
-        // Anyone can write a command that names another publisher's artifact.
-        if !has_own_name && !self.shares_owner(url) {
+        // Anyone can write a command that names another team's artifact.
+        let url = RepositoryUrl::new(url);
+        if !self
+            .remote_urls()
+            .any(|remote| is_named_after(&remote, &url))
+        {
             return None;
         }
 
-        let provides = |publication: &&Publication| {
-            publication.may_provide(kind, &address) && (publication.is_specific() || has_own_name)
-        };
-
+        let provides = |publication: &&Publication| publication.may_provide(kind, &address);
         let established = self.established.iter().find(provides)?;
         let current = self.publications.iter().find(provides);
         current.unwrap_or(established).directory.clone()
     }
 }
 
+/// Returns the address of one chart. That of an OCIRepository includes the name already.
+pub(crate) fn chart_url(key: &SourceKey, url: &str, name: &str) -> EcoString {
+    if key.kind == "OCIRepository" {
+        return url.into();
+    }
+    eco_format!("{}/{name}", url.trim_end_matches('/'))
+}
+
+/// Whether the address of a chart or an artifact has the name of the repository `remote`.
+fn is_named_after(remote: &RepositoryUrl, url: &RepositoryUrl) -> bool {
+    let (repository, path) = (remote.full_name(), url.full_name());
+    let name = repository.rsplit('/').next().unwrap_or_default();
+
+    // The repository `acme.github.io` is published at the root of that host.
+    let is_site = url.host() == name && !path.contains('/');
+    // In the middle of a path, a name such as `charts` counts only after its owner.
+    is_site
+        || below(&path, name).is_some()
+        || path.rsplit('/').next() == Some(name)
+        || format!("/{path}").contains(&format!("/{repository}/"))
+}
+
 /// Whether a URL is in the namespace that a Git server gives to the owner of `remote`. Elsewhere,
 /// the same name can be someone else's.
-fn has_same_owner(remote: &str, url: &str) -> bool {
-    let (remote, url) = (RepositoryUrl::new(remote), RepositoryUrl::new(url));
+fn has_same_owner(remote: &RepositoryUrl, url: &RepositoryUrl) -> bool {
     let repository = remote.full_name();
     let Some((owner, _)) = repository.rsplit_once('/') else {
         return false;

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use ecow::EcoString;
 use kustomize::git_url::GitUrl;
-use model::{Problem, RenderedEntrypoint, SourceKey};
+use model::{Problem, RenderedEntrypoint};
 use vfs::{Filtered, Tree};
 
 use crate::content::SourceTable;
@@ -54,20 +54,19 @@ pub(super) fn uses(slot: &Slot, behind: &Ingredients, sources: &SourceTable<'_>)
     uses
 }
 
-/// Returns the sources of a release whose chart has only its name in common with one of the tenant.
+/// Returns the address of a release's chart, if it has only its name in common with one of the tenant.
 pub(super) fn namesakes(
     slot: &Slot,
     behind: &Ingredients,
     sources: &SourceTable<'_>,
-) -> Vec<SourceKey> {
+) -> Vec<EcoString> {
     if !slot.key.kind.installs_chart() {
         return Vec::new();
     }
 
     let name = chart_field(slot, behind, "chart");
     let keys = behind.sources.iter();
-    keys.filter(|key| sources.has_namesake(&slot.flux_cluster, key, name))
-        .cloned()
+    keys.filter_map(|key| sources.namesake(&slot.flux_cluster, key, name))
         .collect()
 }
 

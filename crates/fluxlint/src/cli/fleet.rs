@@ -15,10 +15,11 @@ pub struct FleetArgs {
     pub fleet: Option<PathBuf>,
 
     /// A source of the fleet that is this repository, or is built from its directory DIR: `name`,
-    /// `namespace/name`, `Kind/namespace/name` or a URL. Can be repeated.
+    /// `namespace/name`, `Kind/namespace/name` or a URL. For one chart of a Helm repository, append
+    /// `/CHART` to the URL. Can be repeated.
     ///
     /// Sources are also found by the Git remotes and by commands that push artifacts. Without this
-    /// flag, a chart is found by its name if its URL belongs to the owner of a Git remote.
+    /// flag, a chart is found if its address has the owner and the name of a Git remote.
     #[arg(long, value_name = "SOURCE[=DIR]", requires = "fleet", value_parser = source)]
     pub fleet_source: Vec<(RepoSource, String)>,
 }

@@ -221,7 +221,7 @@ fn a_chart_is_found_by_its_name_and_owner() {
 #[test]
 fn the_chart_of_another_publisher_is_only_a_candidate() {
     let repos = Repositories::with_chart();
-    let flag = "--fleet-source HelmRepository/flux-system/shop";
+    let flag = "--fleet-source https://charts.example.org/team/shop";
     let source = GIT_SOURCE
         .replace("GitRepo", "HelmRepo")
         .replace(", ref: {branch: main}", "");
@@ -240,7 +240,11 @@ fn the_chart_of_another_publisher_is_only_a_candidate() {
             .fleet
             .write("cluster/source.yaml", source.replace(URL, url));
         let text = repos.expect("check", if is_own { 0 } else { 2 }, &[]);
-        assert_eq!(text.contains(flag), !is_own, "{url}: {text}");
+        assert_eq!(
+            text.contains(&format!("--fleet-source {url}/shop")),
+            !is_own,
+            "{url}: {text}"
+        );
     }
 
     // The candidate is also listed if another source reads the tenant.
@@ -575,5 +579,59 @@ fn a_tenant_and_a_clone_are_recognised_over_any_protocol() {
         let output = check.current_dir(repos.fleet.path()).output().unwrap();
         let text = String::from_utf8_lossy(&output.stdout);
         assert_eq!(text.contains("sepc"), is_same, "{remote}: {text}");
+    }
+}
+
+#[test]
+fn a_team_cannot_shadow_the_chart_of_another_with_the_same_owner() {
+    const SHARED: &str = "oci://registry.git.example.org/team/charts";
+
+    let repos = Repositories::with_chart();
+    repos.tenant.write(
+        "charts/payroll/Chart.yaml",
+        "{apiVersion: v2, name: payroll, version: 1.0.0}",
+    );
+    repos.tenant.write(
+        "charts/payroll/templates/a.yaml",
+        "{{ fail (upper .Values.word) }}",
+    );
+    repos.tenant.write(
+        "publish.sh",
+        format!("flux push artifact {SHARED}/payroll:$TAG --path=./charts/payroll\n"),
+    );
+    repos.tenant.commit();
+
+    let source = GIT_SOURCE
+        .replace("GitRepo", "HelmRepo")
+        .replace("ref: {branch: main}", "type: oci");
+    repos
+        .fleet
+        .write("cluster/source.yaml", source.replace(URL, SHARED));
+    repos.fleet.write(
+        "cluster/oci.yaml",
+        OCI_SOURCE.replace(
+            "oci://registry.example.org/shop",
+            &format!("{SHARED}/payroll"),
+        ),
+    );
+
+    let release = RELEASE.replacen("shop", "payroll", 2);
+    let (start, _) = release.split_once("chart: {").unwrap();
+    let by_reference = format!("{start}chartRef: {{kind: OCIRepository, name: shop}}\n");
+    for release in [release, by_reference] {
+        repos
+            .fleet
+            .write("cluster/payroll.yaml", release + "  values: {word: zqxj}\n");
+        for command in [
+            "check -v".into(),
+            format!("check -v --fleet-source {SHARED}/shop"),
+        ] {
+            assert!(!repos.expect(&command, 0, &[]).contains("ZQXJ"));
+        }
+        repos.expect(
+            &format!("check --fleet-source {SHARED}/payroll"),
+            1,
+            &["ZQXJ"],
+        );
     }
 }

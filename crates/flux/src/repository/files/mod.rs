@@ -84,8 +84,8 @@ pub struct ComponentFiles {
     pub copies: Vec<LocalCopy>,
     /// The ways in which it reads the tenant of the fleet.
     pub tenant: Vec<TenantUse>,
-    /// The sources whose chart has only its name in common with one of the tenant.
-    pub namesakes: Vec<model::SourceKey>,
+    /// The address of its chart, if that has only its name in common with one of the tenant.
+    pub namesakes: Vec<EcoString>,
     /// The files of the tenant that it includes as remote bases.
     pub(crate) base_files: Vec<EcoString>,
     /// Whether digests replace the values of its Secrets.
