@@ -139,6 +139,17 @@ impl Fleet {
             return Ok(());
         };
 
+        if unused.is_none()
+            && let Some(release) = self.unrendered_creator(snapshot)
+        {
+            let cause = format!(
+                "`{release}` has this repository's URL in its values and may create the source, but is not rendered"
+            );
+            return Err(error.because(snapshot.redactor().message(&cause)).help(
+                "`fluxlint check -v` in the fleet shows why; with --offline, provide its chart through `sources.mirrors`",
+            ));
+        }
+
         let candidates = candidates(snapshot);
         for candidate in candidates.iter().take(MAX_CANDIDATES) {
             error = error.because(format!(
@@ -152,6 +163,19 @@ impl Fleet {
         Err(error.help(
             "name the source with `--fleet-source KIND/NAMESPACE/NAME`, and append `=DIR` if its artifact is built from a directory",
         ))
+    }
+
+    /// Finds a release that is not rendered, and probably defines the tenant's source.
+    fn unrendered_creator<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a ComponentKey> {
+        for rendered in snapshot.entrypoints() {
+            for (id, component) in rendered.iter().filter(|(_, it)| !it.is_rendered()) {
+                let files = snapshot.files(&rendered.entrypoint, id);
+                if files.is_some_and(|files| self.tenant.is_in_values(files)) {
+                    return Some(&component.key);
+                }
+            }
+        }
+        None
     }
 }
 

@@ -11,7 +11,7 @@ use vfs::{Kind, Tree};
 
 use crate::heuristics::words::EXAMPLE_DIRECTORIES;
 use crate::inputs::mirror::url::{RepositoryUrl, canonical_url};
-use crate::repository::files::{Address, Listings, Publication, publications};
+use crate::repository::files::{Address, ComponentFiles, Listings, Publication, publications};
 
 /// The names under which a fleet can refer to a tenant's repository.
 #[derive(Clone)]
@@ -64,6 +64,19 @@ impl Tenant {
         let address = RepositoryUrl::new(url);
         self.remote_urls().any(|remote| remote == address)
             || self.named.iter().any(|(source, _)| is_url(source, url))
+    }
+
+    /// Whether the values of a release have the tenant's URL, as for a chart that creates sources.
+    pub fn is_in_values(&self, release: &ComponentFiles) -> bool {
+        let mut pending = Vec::from_iter(release.node.path(&["spec", "values"]));
+        while let Some(node) = pending.pop() {
+            if node.as_str().is_some_and(|text| self.has_url(text)) {
+                return true;
+            }
+            pending.extend(node.items());
+            pending.extend(node.entries().iter().map(|entry| &entry.value));
+        }
+        false
     }
 
     fn remote_urls(&self) -> impl Iterator<Item = RepositoryUrl> {

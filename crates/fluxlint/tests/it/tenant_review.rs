@@ -635,3 +635,18 @@ fn a_team_cannot_shadow_the_chart_of_another_with_the_same_owner() {
         );
     }
 }
+
+#[test]
+fn an_unrendered_release_that_may_create_the_source_is_named() {
+    let repos = Repositories::with_chart();
+    let release = RELEASE.replacen("shop", "onboarding", 2);
+    repos.fleet.write(
+        "cluster/shop.yaml",
+        format!("{release}  values: {{teams: [{{url: '{URL}'}}]}}\n"),
+    );
+    repos.expect(
+        "check",
+        2,
+        &["HelmRelease/flux-system/onboarding", "sources.mirrors"],
+    );
+}
