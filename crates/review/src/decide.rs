@@ -19,6 +19,8 @@ pub(crate) struct Gate {
     pub allow_unproven: bool,
     pub automerge: Automerge,
     pub approvals: Approvals,
+    /// Whether the change is that of a tenant, and the rules are those of its fleet.
+    pub has_tenant: bool,
     /// The directories of the clusters of all shards.
     pub clusters: Vec<String>,
     /// Whether the records are those of the whole run, and not of one shard among several.
@@ -80,6 +82,7 @@ pub(crate) fn decide(records: Vec<Record>, gate: &Gate) -> Decision {
         verdict: worst.unwrap_or(Verdict::Safe),
         fails: records.iter().any(|decided| decided.fails),
         is_automerge: limits.is_automerge,
+        has_tenant: gate.has_tenant,
         records,
     }
 }

@@ -79,6 +79,7 @@ pub fn run(request: &Request, options: &RenderOptions<'_>) -> Result<Reviewed, E
         allow_unproven: request.policy.allow_unproven,
         automerge: request.automerge(),
         approvals,
+        has_tenant: has_tenant(&request.head),
         clusters: all_clusters(comparison.head()),
         is_complete: shard.is_none_or(|info| info.shard.count() == 1),
     };

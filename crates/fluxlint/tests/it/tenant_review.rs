@@ -650,3 +650,44 @@ fn an_unrendered_release_that_may_create_the_source_is_named() {
         &["HelmRelease/flux-system/onboarding", "sources.mirrors"],
     );
 }
+
+#[test]
+fn a_commit_of_the_tenant_accepts_neither_an_error_nor_an_unchecked_part() {
+    let role =
+        "{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: all}}";
+    let account =
+        "{apiVersion: v1, kind: ServiceAccount, metadata: {name: shop, namespace: flux-system}}";
+    let binding = "{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, \
+        metadata: {name: shop, namespace: default}, \
+        roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: cluster-admin}, \
+        subjects: [{kind: ServiceAccount, name: shop, namespace: flux-system}]}";
+    let remote = "resources: [claim.yaml, web.yaml, 'https://git.example.org/a/b//c?ref=v1']";
+
+    for (file, text, label) in [
+        ("deploy/web.yaml", role, "FL-R024@"),
+        ("deploy/kustomization.yaml", remote, "not-proven@"),
+    ] {
+        let repos = Repositories::new();
+        repos.fleet.write(
+            "cluster/shop.yaml",
+            format!("{SYNC}  serviceAccountName: shop\n---\n{account}\n---\n{binding}\n"),
+        );
+        repos.tenant.git(&["checkout", "-qb", "change"]);
+        repos.tenant.write(file, text);
+        repos.tenant.commit();
+
+        let text = repos.expect("review", 1, &[label]);
+        assert!(!text.contains("commit message"), "{text}");
+        let word = text
+            .split_whitespace()
+            .find(|it| it.starts_with(label))
+            .unwrap();
+        let message = format!("Edit\n\nFluxlint-Accept: {word}");
+        repos
+            .tenant
+            .git(&["commit", "-q", "--amend", "-m", &message]);
+
+        repos.expect("review", 1, &["a commit message cannot accept"]);
+        repos.expect(&format!("review --accept {word}"), 0, &[]);
+    }
+}

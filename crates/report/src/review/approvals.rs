@@ -71,6 +71,10 @@ impl Review {
         // A bot writes the commit message of an update, so that cannot release the update.
         let help = if self.is_automerge {
             format!("if this is intended, add {these_lines} to a pull request comment:")
+        } else if self.has_tenant {
+            format!(
+                "if this is intended, use {these_lines} in a pull request comment or with --accept:"
+            )
         } else {
             format!(
                 "if this is intended, add {these_lines} to the commit message or a pull request comment:"

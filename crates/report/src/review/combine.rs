@@ -48,6 +48,7 @@ impl Review {
             verdict: decision.verdict,
             fails: decision.fails,
             is_automerge: decision.is_automerge,
+            has_tenant: decision.has_tenant,
             base: heading.base,
             entrypoints: heading.entrypoints,
             ..Review::default()

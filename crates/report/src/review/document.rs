@@ -23,6 +23,8 @@ pub struct Review {
     pub fails: bool,
     #[serde(skip)]
     pub(super) is_automerge: bool,
+    #[serde(skip)]
+    pub(super) has_tenant: bool,
     /// The worst effect, as in the first line of the text.
     pub summary: String,
     /// The revision that the change is compared with. Absent for an upgrade of the same tree.

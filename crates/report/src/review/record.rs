@@ -132,6 +132,8 @@ pub struct Decision {
     pub fails: bool,
     /// Whether the rules of `--automerge` apply.
     pub is_automerge: bool,
+    /// Whether the change is reviewed with `--fleet`.
+    pub has_tenant: bool,
     /// The records that hold, in their order.
     pub records: Vec<Decided>,
 }

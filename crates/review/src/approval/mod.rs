@@ -131,7 +131,11 @@ impl Approvals {
                 }
 
                 // Whoever writes the commit message of an update is the bot that merges it.
-                if is_automerge && given.commit.is_some() && !transition.loses_data {
+                // A tenant decides about its data, but not about the rules of its fleet.
+                if (is_automerge || gate.has_tenant)
+                    && given.commit.is_some()
+                    && !transition.loses_data
+                {
                     refused.insert(given.word.as_str());
                     continue;
                 }
@@ -147,7 +151,7 @@ impl Approvals {
         let mut notices = Vec::new();
         if gate.is_complete {
             notices = self.unused_names(&records);
-            notices.extend(self.unused_words(&used, &refused));
+            notices.extend(self.unused_words(&used, &refused, gate));
         }
 
         let notices = notices.into_iter().map(|text| {
@@ -181,7 +185,12 @@ impl Approvals {
         notices
     }
 
-    fn unused_words(&self, used: &BTreeSet<&str>, refused: &BTreeSet<&str>) -> Vec<String> {
+    fn unused_words(
+        &self,
+        used: &BTreeSet<&str>,
+        refused: &BTreeSet<&str>,
+        gate: &Gate,
+    ) -> Vec<String> {
         let words = self.0.iter().map(|given| given.word.as_str());
         let unused: BTreeSet<&str> = words
             .filter(|word| syntax::is_bound(word) && !used.contains(word))
@@ -191,8 +200,13 @@ impl Approvals {
 
         let mut notices = Vec::new();
         if !refused.is_empty() {
+            let change = if gate.has_tenant {
+                "a tenant's change"
+            } else {
+                "a change that merges by itself"
+            };
             notices.push(format!(
-                "for a change that merges by itself, a commit message cannot accept {}",
+                "for {change}, a commit message cannot accept {}",
                 list(&refused)
             ));
         }

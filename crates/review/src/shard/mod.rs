@@ -175,6 +175,7 @@ pub fn merge(
         allow_unproven: allow_unproven || first.shard.inputs.contains_key("--allow-unproven"),
         automerge: Automerge::Never,
         approvals: Approvals::default(),
+        has_tenant: false,
         clusters: first.shard.entrypoints.clone(),
         is_complete: true,
     };
