@@ -10,6 +10,7 @@ use model::internal::Summaries;
 use model::{ComponentKey, Object, Problem};
 
 use crate::objects::artifact_generator::{GeneratedArtifact, outputs};
+use crate::objects::clones::CloneRule;
 use crate::objects::flux_version::FluxHints;
 use crate::objects::instance::Instance;
 use crate::objects::source::definition::SourceDefinition;
@@ -28,6 +29,8 @@ pub(crate) struct Definitions {
     pub outputs: Vec<GeneratedArtifact>,
     /// ConfigMaps and Secrets.
     pub values: Vec<Provider>,
+    /// The rules that copy them.
+    pub clone_rules: Vec<CloneRule>,
     /// ResourceSetInputProviders.
     pub input_providers: Vec<Arc<Object>>,
     /// The Kubernetes version that an upgrade plan installs.
@@ -86,6 +89,7 @@ impl Definitions {
         if let Some(provider) = Provider::of(object) {
             self.values.push(provider);
         }
+        self.clone_rules.extend(CloneRule::all_in(object));
 
         for output in outputs(object).into_iter().flatten() {
             if let Some((what, span)) = &output.unsupported {

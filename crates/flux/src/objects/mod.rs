@@ -2,6 +2,7 @@
 
 pub(crate) mod apis;
 pub(crate) mod artifact_generator;
+pub(crate) mod clones;
 pub(crate) mod controllers;
 pub(crate) mod flux_version;
 pub(crate) mod installers;

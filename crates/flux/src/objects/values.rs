@@ -10,6 +10,7 @@ use model::{Object, Reference};
 use rustc_hash::FxHashMap;
 
 use crate::Settings;
+use crate::objects::clones::CloneRule;
 use crate::support::in_cluster::InCluster;
 
 /// Maximum length of a chain of `copyFrom` annotations.
@@ -151,6 +152,8 @@ pub(crate) struct Values<'a> {
     /// The substitutions of all entrypoints, which [`ValuesSource::External`] indexes.
     substitutions: &'a [crate::ExternalSubstitution],
     known: FxHashMap<InCluster<Target>, ValuesSource>,
+    /// Kyverno's rules, each with its cluster.
+    clone_rules: Vec<(EcoString, CloneRule)>,
     record: Option<&'a Record>,
     /// The objects from which operators derive recorded ones, by kind, namespace and name.
     producers: FxHashMap<[&'a str; 3], Arc<Object>>,
@@ -162,6 +165,7 @@ impl<'a> Values<'a> {
             settings,
             substitutions,
             known: FxHashMap::default(),
+            clone_rules: Vec::new(),
             record: None,
             producers: FxHashMap::default(),
         }
@@ -210,6 +214,12 @@ impl<'a> Values<'a> {
         }
     }
 
+    /// Adds the rules that copy objects within a cluster.
+    pub fn add_clone_rules(&mut self, cluster: &EcoString, rules: &[CloneRule]) {
+        self.clone_rules
+            .extend(rules.iter().map(|rule| (cluster.clone(), rule.clone())));
+    }
+
     /// Resolves a `substituteFrom` entry in `cluster`. A copy that a ResourceSet creates resolves
     /// to its original, or has unknown data.
     pub fn look_up(&self, cluster: &EcoString, reference: &Reference) -> ValuesSource {
@@ -247,8 +257,49 @@ impl<'a> Values<'a> {
             Some(provided) => self.extend(provided, reference),
             None => self
                 .substitution(reference)
-                .map_or(ValuesSource::Missing, ValuesSource::External),
+                .map(ValuesSource::External)
+                .or_else(|| self.cloned(cluster, reference))
+                .unwrap_or(ValuesSource::Missing),
         }
+    }
+
+    /// Returns the content of a copy that Kyverno keeps equal to one rendered object.
+    fn cloned(&self, cluster: &EcoString, copy: &Reference) -> Option<ValuesSource> {
+        let rules = self.clone_rules.iter().filter(|(own, _)| own == cluster);
+        let mut candidates = rules.filter_map(|(_, rule)| {
+            let (namespace, name) = rule.original(&copy.kind, &copy.namespace, &copy.name)?;
+            let target = Target {
+                kind: copy.kind.clone(),
+                namespace: namespace.into(),
+                name: name.into(),
+            };
+            let object = self
+                .known
+                .get(&InCluster::new(cluster.clone(), target))?
+                .object()?;
+            (rule.selects(object) != Some(false)).then_some((rule, object))
+        });
+
+        let (rule, object) = candidates.next()?;
+        if candidates.next().is_some() || !rule.is_synchronized || object.copied_from().is_some() {
+            return None;
+        }
+
+        // A rule with conditions may skip this namespace, so only the keys are certain. The same
+        // is used for a Secret, whose values are masked by the name under which they are read.
+        let source = if rule.is_unconditional && copy.kind == "ConfigMap" {
+            ValuesSource::Object(object.clone())
+        } else {
+            let fields = ["data", "stringData"].map(|field| object.node.get(field));
+            let entries = fields.iter().flatten().flat_map(|it| it.entries());
+            let keys = entries.map(|it| it.key.text().cloned()).collect();
+            ValuesSource::Runtime(object.clone(), keys)
+        };
+
+        let mut original = copy.clone();
+        original.namespace.clone_from(&object.identity.namespace);
+        original.name.clone_from(&object.identity.name);
+        Some(self.extend(source, &original))
     }
 
     /// Returns what the record says about an object, unless Git shows more.

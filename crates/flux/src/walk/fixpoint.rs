@@ -284,6 +284,7 @@ impl<'a> Walk<'a> {
         let own = self.workspace.settings_of(&self.entrypoint.path);
         let mut values = Values::new(own, &self.workspace.settings.substitutions);
         for slot in reachable(&self.slots) {
+            values.add_clone_rules(&slot.target_cluster, &slot.definitions.clone_rules);
             for provider in &slot.definitions.values {
                 let earlier = match &provider.content {
                     ValuesSource::Object(object) => self

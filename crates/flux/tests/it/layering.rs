@@ -36,6 +36,7 @@ const LAYERS: &[&str] = &[
     "objects::instance",
     "objects::controllers",
     "objects::values",
+    "objects::clones",
     "objects::apis",
     "objects::flux_version",
     "objects::spec",

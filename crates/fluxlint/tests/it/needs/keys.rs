@@ -156,3 +156,40 @@ fn kyverno_copies_what_its_clone_list_selects() {
         assert_finds(&repo, &[], expected);
     }
 }
+
+#[test]
+fn a_copy_by_kyverno_has_the_variables_of_its_original() {
+    let list = "synchronize: true, cloneList: {kinds: [v1/KIND], namespace: default}";
+    let single = "synchronize: true, apiVersion: v1, kind: KIND, name: site, clone: {namespace: default, name: site}";
+    let once = list.replace("true", "false");
+
+    for (kind, field) in [("ConfigMap", "data"), ("Secret", "stringData")] {
+        for (generate, expected) in [
+            (list, &["error FL-S001"][..]),
+            (single, &["error FL-S001"]),
+            (once.as_str(), &[]),
+        ] {
+            let spec = "spec: {rules: [{name: a, match: {any: [{resources: {kinds: [Namespace]}}]}, \
+                generate: {namespace: '{{ request.object.metadata.name }}', REST}}]}";
+            let spec = spec.replace("REST", generate).replace("KIND", kind);
+            let policy = object("kyverno.io/v1", "ClusterPolicy", "share", &spec);
+            let original = object(
+                "v1",
+                kind,
+                "default/site",
+                &format!("{field}: {{region: west}}"),
+            );
+            let repo = cluster(&(core("Namespace", "shop") + &original + &policy));
+            repo.write(".fluxlint.yaml", "externals: {crdGroups: [kyverno.io]}");
+
+            for (key, expected) in [("region", &[][..]), ("zone", expected)] {
+                read_key(&repo, "FL-S001", key);
+                repo.write(
+                    "shop/reader.yaml",
+                    repo.read("shop/reader.yaml").replace("Secret", kind),
+                );
+                assert_finds(&repo, &[], expected);
+            }
+        }
+    }
+}
