@@ -79,7 +79,7 @@ pub use walk::{render, render_cached, render_with_args};
 pub mod internal {
     pub use crate::cache::{Unstored, evict, retained, summaries};
     pub use crate::entrypoint::owners::{Scanned, owners};
-    pub use crate::inputs::mirror::url::{RepositoryUrl, canonical_url};
+    pub use crate::inputs::mirror::url::RepositoryUrl;
     pub use crate::inputs::mirror::{CopyOrigin, open_index};
     pub use crate::inputs::records::Records;
     pub use crate::objects::controllers::arguments::{ArgumentFault, BadArgument};
@@ -98,7 +98,7 @@ pub mod internal {
         Address, ComponentFiles, FileLog, Listings, LocalCopy, Publication, publications,
     };
     pub use crate::repository::mount::{mount, unlisted};
-    pub use crate::repository::tenant::{TENANT_DIRECTORY, TenantUse, tenant_path};
+    pub use crate::repository::tenant::{TENANT_DIRECTORY, TenantUse, tenant_file, tenant_path};
     pub use crate::repository::tenant_names::Tenant;
     pub use crate::walk::{EarlierBuild, StandIns, WalkOptions, render_with, with_new_addresses};
     pub use model::internal::{FetchCause, FetchError};

@@ -36,8 +36,10 @@ pub(super) fn find<'a>(
         };
 
         for (span, marker) in markers(&file, id) {
+            let path = crate::repository::tenant::tenant_file(source_map, &file.name)
+                .unwrap_or(&file.name);
             let (name, fault) = match marker {
-                Ok(name) if is_whole => (name.clone(), automation.fault(&name, &file.name)),
+                Ok(name) if is_whole => (name.clone(), automation.fault(&name, path)),
                 Ok(name) => (name, None),
                 Err((name, fault)) => (name, Some(fault)),
             };
@@ -56,7 +58,7 @@ pub(super) fn find<'a>(
                 None => {
                     let before = file.text.get(..span.start as usize).unwrap_or_default();
                     let line = before.rsplit('\n').next().unwrap_or_default();
-                    marked_value(line, automation.writers(&name, &file.name, &writers))
+                    marked_value(line, automation.writers(&name, path, &writers))
                         .map(|value| IgnoredReason::Automated(value.into()))
                 }
             };
@@ -363,7 +365,6 @@ fn update_path(updater: &Object) -> EcoString {
 }
 
 fn contains(directory: &str, file: &str) -> bool {
-    let file = crate::repository::tenant::tenant_path(file).unwrap_or(file);
     let rest = file.strip_prefix(directory);
     directory.is_empty() || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }

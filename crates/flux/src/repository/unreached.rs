@@ -20,16 +20,18 @@ use crate::repository::build_inputs::{BuildInputs, is_yaml};
 /// Size in bytes above which a file is not scanned for manifests.
 const MAX_FILE_SIZE: usize = 1 << 20;
 
-/// Finds the manifests that no build reads and records them in the nearest entrypoint.
+/// Finds the manifests that no build reads and records them in the nearest entrypoint. `root` is
+/// the directory of their repository in `documents`.
 pub(crate) fn record(
     documents: &Arc<Documents>,
+    root: &str,
     build_inputs: &[BuildInputs],
     entrypoints: &mut [RenderedEntrypoint],
 ) {
     let reached: FxHashSet<EcoString> =
         build_inputs.iter().flat_map(BuildInputs::origins).collect();
     let visible = |path: &EcoString| {
-        let path = super::tenant::tenant_path(path).unwrap_or(path);
+        let path = vfs::internal::below(path, root).unwrap_or(path);
         build_inputs
             .iter()
             .any(|build_inputs| build_inputs.artifact_contains(path))

@@ -221,6 +221,10 @@ pub fn render_with(
     }
 
     workspace.tenant = options.tenant;
+    if options.tenant.is_some() {
+        crate::repository::tenant::mark_tenant(&workspace.source_map);
+    }
+
     workspace.records = options.records;
     if let Some(records) = options.records {
         workspace.source_map.include(&records.source_map);
@@ -317,7 +321,7 @@ fn render_workspace(
         for inputs in &mut build_inputs {
             root_files.iter().for_each(|file| inputs.add_path(file));
         }
-        unreached::record(&documents, &build_inputs, &mut worlds);
+        unreached::record(&documents, "", &build_inputs, &mut worlds);
         tenant::record_unreached(&workspace, &tree, &build_inputs, &mut worlds);
     }
 

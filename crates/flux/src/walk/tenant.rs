@@ -100,7 +100,12 @@ pub(super) fn record_unreached(
     if workspace.tenant.is_some()
         && let Ok(own) = Filtered::new(tree.clone(), |path, _| tenant_path(path).is_some())
     {
-        unreached::record(&workspace.open(Tree::new(own)), inputs, entrypoints);
+        unreached::record(
+            &workspace.open(Tree::new(own)),
+            TENANT_DIRECTORY,
+            inputs,
+            entrypoints,
+        );
     }
 }
 

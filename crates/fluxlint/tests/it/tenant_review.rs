@@ -330,6 +330,18 @@ fn the_name_of_the_tenants_directory_hides_no_files() {
         "{output:?}"
     );
 
+    // Comments in it suppress findings, as in any other directory.
+    for (comment, status) in [("", 1), (" # fluxlint: ignore FL-V003 a test", 0)] {
+        fleet.write(
+            "fluxlint-tenant-files/claim.yaml",
+            format!("{CLAIM}sepc: 1{comment}\n"),
+        );
+        fluxlint(&["check", "--fail-on", "warning"])
+            .current_dir(fleet.path())
+            .assert()
+            .code(status);
+    }
+
     let check = fluxlint(&["check"]).arg("--fleet").arg(fleet.path());
     let output = check.current_dir(tenant.path()).output().unwrap();
     assert_eq!(output.status.code(), Some(2));

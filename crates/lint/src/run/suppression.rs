@@ -185,7 +185,7 @@ impl<'a> Suppressions<'a> {
             }
             // Nor must a tenant switch off what its fleet treats as a problem.
             if finding.severity >= crate::Severity::Warning
-                && flux::internal::tenant_path(&location.file).is_some()
+                && flux::internal::tenant_file(source_map, &location.file).is_some()
             {
                 continue;
             }
@@ -213,7 +213,7 @@ pub fn unblock_suppressed(
         let has_comment = [Some(diagnostic.span), embedded_line(diagnostic, source_map)]
             .into_iter()
             .filter_map(|span| source_map.location(span?))
-            .filter(|at| flux::internal::tenant_path(&at.file).is_none())
+            .filter(|at| flux::internal::tenant_file(source_map, &at.file).is_none())
             .any(|at| is_suppressed_at(rule.id, rule.name, &at, source_map));
         if has_comment || is_ignored(diagnostic, entrypoint, config, today) {
             diagnostic.blocks = None;

@@ -43,7 +43,7 @@ pub fn canonical_url(url: &str) -> EcoString {
 pub struct RepositoryUrl(EcoString);
 
 impl RepositoryUrl {
-    /// Parses any URL that [`canonical_url`] accepts.
+    /// Parses a Git, HTTP or OCI URL.
     pub fn new(url: &str) -> Self {
         RepositoryUrl(canonical_url(url))
     }
