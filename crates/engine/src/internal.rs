@@ -32,7 +32,8 @@ pub use crate::render::network::defer_downloads;
 pub use crate::render::snapshot::format_location;
 pub use crate::review::generators::{Generated, generated_from};
 pub use crate::review::history::{
-    base_has_moved, base_of_push, git_paths, git_prefix, is_contained_in, is_own_base, untracked,
+    base_has_moved, base_of_push, git_paths, git_prefix, is_contained_in, is_in_fleet, is_own_base,
+    untracked,
 };
 pub use crate::review::{commits, default_base};
 pub use crate::updates::{VersionRange, describe_images, replaced_versions, upgrade_notes};

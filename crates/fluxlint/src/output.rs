@@ -21,7 +21,7 @@ static IS_STDOUT_CLOSED: AtomicBool = AtomicBool::new(false);
 /// Whether the project combines a fleet with a tenant.
 static HAS_TENANT: AtomicBool = AtomicBool::new(false);
 
-/// Makes all further output name the files of a tenant by their paths in its own repository.
+/// Makes all further errors and notes name the files of a tenant by their paths in its own repository.
 pub fn use_tenant_paths() {
     HAS_TENANT.store(true, Ordering::Relaxed);
 }
@@ -53,37 +53,18 @@ pub fn is_stdout_closed() -> bool {
 fn redact(text: &str, method: for<'a> fn(&Redactor, &'a str) -> Cow<'a, str>) -> String {
     let redactors = REDACTORS.read().unwrap_or_else(PoisonError::into_inner);
     // The default redactor removes the credentials of URLs before anything is rendered.
-    let mut text = method(&Redactor::default(), text).into_owned();
-    if HAS_TENANT.load(Ordering::Relaxed) {
-        text = with_fleet_flag(engine::internal::with_own_paths(&text));
-    }
+    let text = method(&Redactor::default(), text).into_owned();
     redactors
         .iter()
         .fold(text, |text, redactor| method(redactor, &text).into_owned())
 }
 
-/// Completes the hints that suggest `check`, which finds no entrypoint in a tenant by itself.
-fn with_fleet_flag(mut text: String) -> String {
-    // The text of a review has no backticks. No ending matches twice, since redaction can repeat.
-    for ending in [
-        "`",
-        ")",
-        "</code>",
-        " shows",
-        " validates",
-        " -v",
-        " --format json",
-    ] {
-        text = text.replace(
-            &format!("fluxlint check{ending}"),
-            &format!("fluxlint check --fleet DIR{ending}"),
-        );
-    }
-    text
-}
-
 /// Redacts free text.
 pub fn redacted(text: &str) -> String {
+    // An error can come from any layer, and has no fields for its paths.
+    if HAS_TENANT.load(Ordering::Relaxed) {
+        return redact(&engine::internal::with_own_paths(text), Redactor::message);
+    }
     redact(text, Redactor::message)
 }
 

@@ -85,6 +85,15 @@ pub(crate) struct Counts {
     pub warnings: usize,
 }
 
+/// Returns the subcommand that hints suggest. In a tenant, a plain `check` finds no entrypoint.
+pub(crate) fn check_command(has_tenant: bool) -> &'static str {
+    if has_tenant {
+        "check --fleet DIR"
+    } else {
+        "check"
+    }
+}
+
 impl View<'_> {
     /// Returns the default settings with the given verbosity.
     pub(crate) fn new(verbose: bool) -> Self {
@@ -183,8 +192,14 @@ impl View<'_> {
         }
 
         if tally.advice > 0 {
+            // `timing` has no `--fleet`.
+            let timing = if report.has_tenant {
+                ""
+            } else {
+                "; `fluxlint timing` analyses the delays"
+            };
             lines.push(format!(
-                "not shown: {} (-v lists them; `fluxlint timing` analyses the delays)",
+                "not shown: {} (-v lists them{timing})",
                 count(tally.advice, "timing warning")
             ));
         }

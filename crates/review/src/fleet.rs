@@ -11,18 +11,15 @@ use crate::request::{Details, Request};
 use crate::scenario::{Scenarios, evaluate_all};
 
 /// Names the tenant's files by their paths in its own repository.
-pub(crate) fn use_own_paths(drafts: &mut [Draft], request: &Request) -> Result<(), Error> {
-    if !has_tenant(&request.head) {
-        return Ok(());
+pub(crate) fn use_own_paths(drafts: &mut [Draft], request: &Request) {
+    if has_tenant(&request.head) {
+        for text in drafts
+            .iter_mut()
+            .flat_map(|it| it.record.entry.citing_fields())
+        {
+            *text = with_own_paths(text);
+        }
     }
-
-    // Any text of an entry can cite a file.
-    for Draft { record, .. } in drafts {
-        record.entry = serde_json::to_string(&record.entry)
-            .and_then(|json| serde_json::from_str(&with_own_paths(&json)))
-            .map_err(|cause| Error::new("cannot convert the paths of a review").because(cause))?;
-    }
-    Ok(())
 }
 
 /// The outcome of one merge. A worse one is greater.

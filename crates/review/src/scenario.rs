@@ -56,7 +56,7 @@ pub(crate) fn evaluate_all(
         ));
     }
 
-    crate::fleet::use_own_paths(&mut drafts, request)?;
+    crate::fleet::use_own_paths(&mut drafts, request);
     crate::positions::relocate(
         &mut drafts,
         engine::internal::reviewed_repository(&request.head),

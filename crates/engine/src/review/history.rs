@@ -134,9 +134,16 @@ fn path_beside_fleet(project: &Project, prefix: &str, file: &str) -> String {
     match flux::internal::tenant_path(file) {
         Some(own) => vfs::join(prefix, own).map_or_else(|_| own.into(), String::from),
         // The tenant may have a file of the same name, which must not get the annotation.
-        None if project.tree().probe(file).is_some() => format!("fleet:{file}"),
+        None if is_in_fleet(project, file) => format!("fleet:{file}"),
         None => file.into(),
     }
+}
+
+/// Whether a file belongs to the fleet of a project that has a tenant.
+pub fn is_in_fleet(project: &Project, file: &str) -> bool {
+    has_tenant(project)
+        && flux::internal::tenant_path(file).is_none()
+        && project.tree().probe(file).is_some()
 }
 
 /// Returns the directory of a project in the working tree of its Git repository.

@@ -362,6 +362,7 @@ impl Reports<'_> {
                     readers.get(entrypoint).is_some_and(|it| it.contains(&key))
                 },
                 paths: self.paths,
+                citations: &engine::internal::with_own_paths,
             });
         }
 
@@ -383,7 +384,11 @@ impl Reports<'_> {
                     (_, Some(with_omitted)) => with_omitted,
                 },
                 view: self.view(analysis, format),
-                paths: self.paths,
+                paths: if self.has_tenant {
+                    &str::to_owned
+                } else {
+                    self.paths
+                },
                 threshold: args.fail_on.severity(),
                 fails: self.fails,
                 shard: self.shard.as_ref(),

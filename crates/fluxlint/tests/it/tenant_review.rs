@@ -58,6 +58,9 @@ metadata: {name: uploads, namespace: default}
 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Gi}}}
 ";
 
+/// A value that looks like a hint, and like a path of the combined tree.
+const PROSE: &str = "fluxlint check -v fluxlint-tenant-files/a";
+
 fn config_map(value: &str) -> String {
     format!(
         "apiVersion: v1\nkind: ConfigMap\nmetadata: {{name: web, namespace: default}}\ndata:\n  a: '{value}'\n"
@@ -132,7 +135,7 @@ impl Repositories {
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
 
         assert_eq!(output.status.code(), Some(status), "{text}");
-        assert!(!text.contains("tenant-files"), "{text}");
+        assert!(!text.replace(PROSE, "").contains("tenant-files"), "{text}");
         for part in parts {
             assert!(text.contains(part), "no {part:?} in\n{text}");
         }
@@ -701,5 +704,40 @@ fn a_commit_of_the_tenant_accepts_neither_an_error_nor_an_unchecked_part() {
 
         repos.expect("review", 1, &["a commit message cannot accept"]);
         repos.expect(&format!("review --accept {word}"), 0, &[]);
+    }
+}
+
+#[test]
+fn only_paths_are_converted_and_not_the_text_of_the_tenant() {
+    let repos = Repositories::new();
+    repos.tenant.write("deploy/web.yaml", config_map(PROSE));
+    repos.expect("review --format json", 0, &[PROSE]);
+
+    repos
+        .tenant
+        .write("deploy/web.yaml", config_map(&format!("${{ZONE}} {PROSE}")));
+    for command in ["review", "check"] {
+        repos.expect(
+            &format!("{command} -v --fail-on warning"),
+            1,
+            &[PROSE, " deploy/web.yaml:5"],
+        );
+    }
+
+    // These findings cite files in their messages. The fleet has a file of the same name.
+    repos.fleet.write("deploy/web.yaml", "");
+    repos.tenant.write("deploy/web.yaml", "a: [\n");
+    repos.tenant.write("spare/claim.yaml", CLAIM);
+    for format in [
+        "text", "markdown", "json", "github", "gitlab", "sarif", "html", "junit",
+    ] {
+        for command in ["review", "check"] {
+            let text = repos.expect(
+                &format!("{command} -v --format {format}"),
+                1,
+                &["deploy/web.yaml"],
+            );
+            assert!(!text.contains("fleet:deploy"), "{text}");
+        }
     }
 }

@@ -24,6 +24,8 @@ pub struct Reader<'a> {
     pub source_map: &'a SourceMap,
     /// Makes a path relative to the root of the Git repository.
     pub paths: MapPath<'a>,
+    /// Whether a file belongs to the fleet of the repository under review.
+    pub is_in_fleet: &'a dyn Fn(&str) -> bool,
     /// Removes the secrets of both revisions from text that the analysis has not redacted.
     pub redact: &'a dyn Fn(&str) -> String,
 }
@@ -39,9 +41,8 @@ impl Reader<'_> {
             .iter_mut()
             .filter_map(|it| it.location.as_mut())
         {
-            let path = (self.paths)(&at.file);
-            if path.starts_with("fleet:") {
-                at.file = path.into();
+            if (self.is_in_fleet)(&at.file) {
+                at.file = (self.paths)(&at.file).into();
             }
         }
 

@@ -19,7 +19,7 @@ pub struct Note {
     /// The rule's ID.
     rule: String,
     /// The difference, with names in backticks.
-    message: String,
+    pub(super) message: String,
     /// The affected clusters.
     entrypoints: Vec<String>,
     /// Whether it takes effect only when a suspended component is resumed. Absent if false.

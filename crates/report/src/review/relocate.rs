@@ -37,6 +37,40 @@ pub struct Replacement {
 }
 
 impl Entry {
+    /// Returns the fields that can cite a file by its path in the project. Quoted lines, fixes and
+    /// changed values are the user's text, and are not among them.
+    pub fn citing_fields(&mut self) -> Vec<&mut String> {
+        match self {
+            Entry::Silenced(item, Silencer::Suppression { name, .. }) => {
+                messages(item).chain([name]).collect()
+            }
+            Entry::Finding(item) | Entry::Silenced(item, _) => messages(item).collect(),
+            Entry::Gap(gap) => {
+                let details = gap.files.iter_mut().chain(&mut gap.help);
+                details.chain([&mut gap.subject, &mut gap.reason]).collect()
+            }
+            Entry::Update(update) => update
+                .evidence
+                .iter_mut()
+                .chain(&mut update.not_checked)
+                .collect(),
+            Entry::Note(note) => vec![&mut note.message],
+            Entry::SettingsEdit(
+                SettingsEdit::File(text) | SettingsEdit::Comment { file: text, .. },
+            )
+            | Entry::Compared(text)
+            | Entry::Notice(text) => vec![text],
+            Entry::Existing(_)
+            | Entry::SilencedExisting(_)
+            | Entry::Change(_)
+            | Entry::Connection(_)
+            | Entry::AcceptedLoss(_)
+            | Entry::Upgrade(_)
+            | Entry::ChangedFiles(_)
+            | Entry::NotValidated(_) => Vec::new(),
+        }
+    }
+
     /// Makes all positions refer to the files of the change.
     pub fn relocate(&mut self, own: &dyn OwnPositions) {
         match self {
@@ -61,6 +95,11 @@ impl Entry {
             _ => {}
         }
     }
+}
+
+fn messages(item: &mut Item) -> impl Iterator<Item = &mut String> {
+    let details = item.notes.iter_mut().chain(&mut item.help);
+    details.chain([&mut item.message])
 }
 
 fn relocate_item(item: &mut Item, own: &dyn OwnPositions) {

@@ -25,11 +25,14 @@ impl Review {
             lines.push(self.upgrade.join("; "));
         }
 
+        let check = crate::view::check_command(self.has_tenant);
         match self.existing_findings {
             0 => {}
-            1 => lines.push("1 existing finding is not shown (`fluxlint check`)".into()),
+            1 => lines.push(format!(
+                "1 existing finding is not shown (`fluxlint {check}`)"
+            )),
             all => lines.push(format!(
-                "{all} existing findings are not shown (`fluxlint check`)"
+                "{all} existing findings are not shown (`fluxlint {check}`)"
             )),
         }
 

@@ -27,11 +27,11 @@ pub struct Update {
     /// `digest`, `patch`, `minor`, `major`, `downgrade`, `unknown` or `new`.
     size: String,
     /// The platforms of an image, or the changed defaults and upgrade notes of a chart.
-    evidence: Vec<String>,
+    pub(super) evidence: Vec<String>,
     /// The other entries of a chart's `artifacthub.io/changes`.
     changes: Vec<String>,
     /// The reason why an image was not checked, or null.
-    not_checked: Option<String>,
+    pub(super) not_checked: Option<String>,
     /// The affected clusters.
     entrypoints: Vec<String>,
 }

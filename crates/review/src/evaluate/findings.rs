@@ -172,6 +172,7 @@ impl Evaluation {
         let reader = Reader {
             source_map: snapshot.source_map(),
             paths: values.paths,
+            is_in_fleet: &|file| engine::internal::is_in_fleet(&self.revisions.head, file),
             redact: &|text| {
                 let text = view.comparison.base().redactor().document(text);
                 snapshot.redactor().document(&text).into_owned()
