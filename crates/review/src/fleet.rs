@@ -7,7 +7,7 @@ use transition::internal::{Gap, Weight};
 
 use crate::decide::{Gate, decide};
 use crate::evaluate::Draft;
-use crate::request::{Details, Request};
+use crate::request::Request;
 use crate::scenario::{Scenarios, evaluate_all};
 
 /// Names the tenant's files by their paths in its own repository.
@@ -76,14 +76,10 @@ pub(crate) fn add_order(
     let only_fleet = changed.with(reviewed_repository(&request.base));
     let both = changed.with(reviewed_repository(&request.head));
     let review = |base: &Project, head: &Project| -> Result<Step, Error> {
-        let mut step = Request::new(base.clone(), head.clone());
-        step.policy = request.policy.clone();
-        step.details = Details {
-            reference: None,
-            ..request.details.clone()
-        };
-        let records = evaluate_all(&step, &gate.approvals, options)?.records;
-        Ok(Step::new(records, gate))
+        let step = request.between(base, head);
+        let mut scenarios = evaluate_all(&step, &gate.approvals, options)?;
+        crate::promotion::add(&step, options, &mut scenarios);
+        Ok(Step::new(scenarios.records, gate))
     };
 
     let now = Step::new(scenarios.records.clone(), gate);

@@ -29,6 +29,7 @@ mod evaluate;
 mod fleet;
 mod outline;
 mod positions;
+mod promotion;
 mod request;
 mod run;
 mod scenario;

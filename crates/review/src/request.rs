@@ -108,6 +108,17 @@ impl Request {
         }
     }
 
+    /// Returns a request with the same settings for two other revisions.
+    pub(crate) fn between(&self, base: &Project, head: &Project) -> Self {
+        let mut request = Request::new(base.clone(), head.clone());
+        request.policy = self.policy.clone();
+        request.details = Details {
+            reference: None,
+            ..self.details.clone()
+        };
+        request
+    }
+
     /// Either revision can ask for the gate, so that a change cannot switch it off for itself.
     pub(crate) fn automerge(&self) -> Automerge {
         let is_gated = |project: &Project| project.extensions().updates.automerge;

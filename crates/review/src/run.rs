@@ -53,6 +53,7 @@ pub fn run(request: &Request, options: &RenderOptions<'_>) -> Result<Reviewed, E
 
     let approvals = Approvals::new(&request.policy.accept, &request.details.commits);
     let mut scenarios = scenario::evaluate_all(request, &approvals, &options)?;
+    crate::promotion::add(request, &options, &mut scenarios);
     let comparison = &scenarios.committed.ordinary.comparison;
     let unknown = approvals.unknown_objects(comparison, &scenarios.records);
 

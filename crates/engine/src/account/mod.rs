@@ -10,6 +10,7 @@ mod hidden_edits;
 mod inputs;
 mod local_copies;
 mod needs;
+pub(crate) mod pins;
 mod policies;
 mod readers;
 mod schemas;

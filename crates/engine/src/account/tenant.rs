@@ -63,16 +63,12 @@ fn add_references(reviewed: &Reviewed<'_>, account: &mut Account) {
                 cluster
                     .gaps
                     .push(Gap::new(Weight::NotVerified, key, reason));
-            } else if is_touched {
-                cluster.notices.push(format!(
-                    "where {name} is at `{revision}`, the review shows what happens when this is promoted; earlier commits that are promoted with it were not compared"
-                ));
             }
         }
     }
 }
 
-fn describe(used: &TenantUse) -> String {
+pub(super) fn describe(used: &TenantUse) -> String {
     match &used.source {
         Some(source) => format!("`{source}`"),
         None => "a remote base".into(),

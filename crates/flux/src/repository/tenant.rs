@@ -36,6 +36,8 @@ pub struct TenantUse {
     pub source: Option<SourceKey>,
     /// The requested revision or chart version. Empty for the default.
     pub reference: EcoString,
+    /// The Git reference of that revision. For a chart or an artifact, it is the conventional tag.
+    pub git_reference: Option<EcoString>,
     /// Whether merging the change is enough for it to arrive.
     pub follows_target: bool,
 }

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use ecow::EcoString;
+use ecow::{EcoString, eco_format};
 use kustomize::git_url::GitUrl;
 use model::{Problem, RenderedEntrypoint};
 use vfs::{Filtered, Tree};
@@ -13,6 +13,7 @@ use crate::repository::build_inputs::BuildInputs;
 use crate::repository::files::{Ingredients, Listings};
 use crate::repository::tenant::{TENANT_DIRECTORY, TenantUse, tenant_path};
 use crate::repository::unreached;
+use crate::support::version_range::is_exact;
 use crate::walk::component::Slot;
 use crate::workspace::Workspace;
 
@@ -36,22 +37,43 @@ pub(super) fn uses(slot: &Slot, behind: &Ingredients, sources: &SourceTable<'_>)
             continue;
         }
 
+        let (reference, chart) = match key.kind.as_str() {
+            "HelmRepository" => (field("version").into(), field("chart")),
+            _ => (
+                address.reference,
+                address.url.rsplit('/').next().unwrap_or_default(),
+            ),
+        };
+        let is_git = key.kind == "GitRepository";
         uses.push(TenantUse {
             source: Some(key.clone()),
-            follows_target: key.kind == "GitRepository" && tenant.is_target(&address.reference),
-            reference: match key.kind.as_str() {
-                "HelmRepository" => field("version").into(),
-                _ => address.reference,
+            follows_target: is_git && tenant.is_target(&reference),
+            git_reference: if is_git {
+                Some(reference.clone())
+            } else {
+                release_tag(is_chart.then_some(chart), &reference)
             },
+            reference,
         });
     }
 
     uses.extend(remote_bases(slot, sources.workspace).map(|base| TenantUse {
         source: None,
         follows_target: base.reference.is_empty() || tenant.is_target(&base.reference),
+        git_reference: Some(base.reference.clone()),
         reference: base.reference,
     }));
     uses
+}
+
+/// Returns the tag from which a version is usually published. That of a chart has its name, as with
+/// chart-releaser, because a plain version may be that of the application.
+fn release_tag(chart: Option<&str>, reference: &str) -> Option<EcoString> {
+    let version = reference.trim_start_matches("refs/tags/");
+    is_exact(version).then(|| match chart {
+        Some(name) => eco_format!("refs/tags/{name}-{version}"),
+        None => eco_format!("refs/tags/{version}"),
+    })
 }
 
 /// Returns the address of a release's chart, if it has only its name in common with one of the tenant.

@@ -741,3 +741,70 @@ fn only_paths_are_converted_and_not_the_text_of_the_tenant() {
         }
     }
 }
+
+#[test]
+fn a_promotion_starts_from_the_pinned_revision() {
+    let git = Repositories::new();
+    git.fleet.write(
+        "cluster/source.yaml",
+        GIT_SOURCE.replace("branch: main", "tag: shop-1.0.0"),
+    );
+
+    for (repos, directory, protection) in [
+        (git, "deploy", "kustomize.toolkit.fluxcd.io/prune: disabled"),
+        (
+            Repositories::with_chart(),
+            "charts/shop/templates",
+            "helm.sh/resource-policy: keep",
+        ),
+    ] {
+        // The cluster has never seen the annotation that protects the claim in the base.
+        let protected = CLAIM.replace("{name", &format!("{{annotations: {{{protection}}}, name"));
+        repos
+            .tenant
+            .write(format!("{directory}/claim.yaml"), protected);
+        repos.tenant.commit();
+        repos.rename_claim(directory);
+        repos.expect("review", 0, &["starting from the base"]);
+        repos.tenant.git(&["tag", "shop-1.0.0", "HEAD~1"]);
+        repos.expect("review", 1, &["FL-D013", "starting from its commit"]);
+        repos.expect(
+            "review --accept PersistentVolumeClaim/default/uploads",
+            0,
+            &[],
+        );
+
+        // A later change is not blamed for the loss.
+        repos.tenant.commit();
+        repos
+            .tenant
+            .write(format!("{directory}/web.yaml"), config_map("new"));
+        repos.expect("review", 0, &["promoted with it cause FL-D013"]);
+    }
+}
+
+#[test]
+fn a_claim_that_was_never_promoted_has_no_data() {
+    let repos = Repositories::new();
+    let pinned = GIT_SOURCE.replace("branch: main", "tag: v1");
+    repos.fleet.write("cluster/source.yaml", pinned);
+    repos.tenant.git(&["tag", "v1"]);
+    repos.rename_claim("deploy");
+    repos.tenant.commit();
+    repos.tenant.write("deploy/claim.yaml", CLAIM);
+    repos.expect("review", 0, &["starting from its commit"]);
+
+    // A cluster that follows the branch does have it.
+    for (file, text) in [
+        ("root", ROOT),
+        ("source", GIT_SOURCE),
+        ("shop", SYNC),
+        ("secret", SECRET),
+    ] {
+        repos.fleet.write(
+            format!("staging/{file}.yaml"),
+            text.replace("./cluster", "./staging"),
+        );
+    }
+    repos.expect("review", 1, &["FL-D013", "staging"]);
+}
