@@ -6,8 +6,14 @@ use std::{env, fs};
 
 fn main() -> Result<()> {
     println!("cargo::rerun-if-changed=data");
+    write_list("data", "files.rs")?;
+    write_list("data/validation", "validation.rs")
+}
+
+/// Writes an expression with the name and text of each YAML file in `source`.
+fn write_list(source: &str, output: &str) -> Result<()> {
     let mut names = Vec::new();
-    for entry in fs::read_dir("data")? {
+    for entry in fs::read_dir(source)? {
         names.push(entry?.file_name().to_string_lossy().into_owned());
     }
     names.retain(|name| name.ends_with(".yaml"));
@@ -15,10 +21,10 @@ fn main() -> Result<()> {
 
     let items = names.iter().map(|name| {
         format!(
-            "({name:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), \"/data/\", {name:?}))),"
+            "({name:?}, include_str!(concat!(env!(\"CARGO_MANIFEST_DIR\"), \"/{source}/\", {name:?}))),"
         )
     });
     let list = format!("&[{}]", items.collect::<String>());
     let directory = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
-    fs::write(directory.join("files.rs"), list)
+    fs::write(directory.join(output), list)
 }

@@ -27,16 +27,7 @@ use crate::types::{GroupKind, Resource};
 /// The name and text of each file in `data`.
 pub const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
 
-/// A test checks these files, so their expressions are compiled only when they are needed.
-static BUILT_IN: LazyLock<Catalog> = LazyLock::new(|| {
-    let sources = SourceMap::new();
-    let files = FILES.iter().map(|(name, text)| parse(name, text, &sources));
-    let layer = files.flatten().flatten().collect();
-    Catalog {
-        layers: vec![Arc::new(AssertUnwindSafe(layer))],
-        revisions: Vec::new(),
-    }
-});
+static BUILT_IN: LazyLock<Catalog> = LazyLock::new(|| Catalog::embedded(FILES));
 
 /// The behaviour of kinds. Cheap to clone. The default has the built-in entries.
 #[derive(Clone)]
@@ -123,6 +114,17 @@ impl Catalog {
         &BUILT_IN
     }
 
+    /// Parses built-in files. Tests check them, so expressions are compiled only when they are needed.
+    pub(crate) fn embedded(files: &[(&str, &str)]) -> Catalog {
+        let sources = SourceMap::new();
+        let files = files.iter().map(|(name, text)| parse(name, text, &sources));
+        let layer = files.flatten().flatten().collect();
+        Catalog {
+            layers: vec![Arc::new(AssertUnwindSafe(layer))],
+            revisions: Vec::new(),
+        }
+    }
+
     /// Whether it has only the built-in entries.
     pub fn is_built_in(&self) -> bool {
         matches!(&self.layers[..], [layer] if Arc::ptr_eq(layer, &BUILT_IN.layers[0]))
@@ -148,6 +150,7 @@ impl Catalog {
         }
 
         check_feature_names(&parsed)?;
+        check_validations(&parsed)?;
         Ok(BUILT_IN.with(Layer {
             budget,
             review,
@@ -297,6 +300,18 @@ fn check_feature_names(files: &[File]) -> Result<(), Error> {
         .with_help("add it to the `features` of an item of `controllers`")),
         None => Ok(()),
     }
+}
+
+/// Checks each `validation`, whose controller can be in another file.
+fn check_validations(files: &[File]) -> Result<(), Error> {
+    let own = files.iter().flat_map(|file| &file.controllers);
+    let controllers = own.map(|it| &it.value).chain(BUILT_IN.controllers());
+    let known: FxHashSet<&str> = controllers.map(|it| it.name.as_str()).collect();
+
+    let entries = files.iter().flat_map(|file| &file.kinds);
+    entries
+        .flat_map(|entry| &entry.validation)
+        .try_for_each(|validation| validation.check(|name| known.contains(name)))
 }
 
 fn size(node: &yaml::Node) -> usize {

@@ -81,6 +81,13 @@ impl TryFrom<String> for Range {
     }
 }
 
+impl Range {
+    /// Whether it includes all future versions.
+    pub fn is_open_ended(&self) -> bool {
+        Version::parse("999999.0.0").is_ok_and(|future| self.0.check(&future))
+    }
+}
+
 /// The version of an installed controller.
 #[derive(Clone, Debug)]
 pub struct Release {

@@ -52,6 +52,21 @@ pub(crate) enum Use {
     Keys,
 }
 
+/// The reason why a condition has no result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Undecided {
+    /// It reads a value that is not in Git.
+    UnknownValue,
+    /// Only some of the operator's possible versions have it.
+    UnknownVersion,
+    /// It compares with an old object that the operator has refused.
+    RefusedBase,
+    /// It exceeds a limit on work.
+    TooExpensive,
+    /// It fails, for example on a value of the wrong type.
+    Failed,
+}
+
 impl Expression {
     /// Compiles with the variables of one use, or of all.
     fn compile(&self, usage: Option<Use>) -> Result<Program, cel::CompileError> {
@@ -125,20 +140,32 @@ impl Expression {
 
     /// Evaluates a condition. Returns `None` if it depends on an unknown value.
     pub fn holds(&self, scope: Scope<'_>) -> Option<bool> {
-        match self.eval(scope) {
-            Ok(cel::Value::Unknown) | Err(EvalError::Undecided | EvalError::CostLimit) => None,
-            Ok(value) => Some(value.as_bool() == Some(true)),
-            Err(EvalError::Failed(_)) => Some(false),
+        match self.decide(scope) {
+            Err(Undecided::Failed) => Some(false),
+            result => result.ok(),
         }
     }
 
     /// Whether it fails for another reason than a missing field, such as a value of the wrong type.
     pub fn is_broken(&self, scope: Scope<'_>) -> bool {
-        let Err(EvalError::Failed(message)) = self.eval(scope) else {
-            return false;
-        };
-        // The errors of cel-go have only their text.
-        !message.starts_with("no such key") && !message.starts_with("index out of bounds")
+        self.decide(scope) == Err(Undecided::Failed)
+    }
+
+    /// Evaluates a condition, or returns why it has no result. A missing field makes it false.
+    pub fn decide(&self, scope: Scope<'_>) -> Result<bool, Undecided> {
+        match self.eval(scope) {
+            Ok(cel::Value::Unknown) | Err(EvalError::Undecided) => Err(Undecided::UnknownValue),
+            Ok(value) => Ok(value.as_bool() == Some(true)),
+            Err(EvalError::CostLimit) => Err(Undecided::TooExpensive),
+            // The errors of cel-go have only their text.
+            Err(EvalError::Failed(message))
+                if message.starts_with("no such key")
+                    || message.starts_with("index out of bounds") =>
+            {
+                Ok(false)
+            }
+            Err(EvalError::Failed(_)) => Err(Undecided::Failed),
+        }
     }
 
     /// Evaluates a list of strings. Returns `None` for any other result.

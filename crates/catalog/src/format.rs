@@ -23,6 +23,7 @@ use crate::programs::Program;
 use crate::runtime::tables::Tables;
 use crate::selectors::SelectorRule;
 use crate::types::GroupKind;
+use crate::validation::Validation;
 
 /// The only version of the format.
 const VERSION: u32 = 1;
@@ -107,6 +108,8 @@ pub(crate) struct Entry {
     pub writes: Many<String>,
     #[serde(default)]
     pub owns_created: bool,
+    #[serde(default)]
+    pub exclusive: Many<Kind>,
     pub generates: Option<Expression>,
     #[serde(default)]
     pub finalizer: bool,
@@ -114,6 +117,7 @@ pub(crate) struct Entry {
     pub immutable: Many<String>,
     #[serde(default)]
     pub growing: Many<String>,
+    pub validation: Option<Validation>,
     #[serde(default)]
     pub unhealthy_until_reconciled: bool,
     /// The limit for an entry of a repository, and the work for each node of an object.
@@ -428,8 +432,10 @@ impl Entry {
         let rules = self
             .rules()
             .map(|it| it.field.len() * (it.kind.len() + it.keys.len() + it.fails.len() + 1));
+        let conditions = self.validation.iter().flat_map(Validation::conditions);
         creations
             .chain(rules)
+            .chain(conditions.map(|it| it.field.len() + 1))
             .chain(
                 self.defines
                     .iter()
@@ -450,6 +456,7 @@ impl Entry {
         let mut conditions = vec![&self.when, &self.unless, &self.generates];
         let mut all = Vec::from_iter(self.retains.iter().map(|it| (it, Use::Failure)));
         all.extend(self.destroys.iter().map(|it| (&it.when, Use::Update)));
+        all.extend(self.validation.iter().flat_map(Validation::expressions));
 
         for creation in self
             .creates

@@ -39,6 +39,7 @@ pub mod runtime;
 mod selectors;
 mod stored;
 mod types;
+mod validation;
 mod versions;
 
 pub use fields::{expand_name, named};
@@ -67,6 +68,7 @@ pub mod internal {
     pub use crate::controllers::{Controller, Demand, Release, RequiredApi};
     pub use crate::data_loss::Destruction;
     pub use crate::embedded::{GoTemplate, Syntax};
+    pub use crate::expression::Undecided;
     pub use crate::families::{ControllerSetting, Family, PolicyDefaults};
     pub use crate::features::{Coverage, Feature};
     pub use crate::installers::{Defined, contains_words};
@@ -82,6 +84,7 @@ pub mod internal {
     pub use crate::refusals::Refusal;
     pub use crate::selectors::Selector;
     pub use crate::stored::{Stored, stored_values};
+    pub use crate::validation::{Condition, Objection, Validation};
     pub use crate::versions::{
         Size, StepKind, VersionStep, is_hash, numbers as version_numbers, split_image,
     };

@@ -16,6 +16,13 @@ impl Catalog {
         self.has(object, |entry| entry.owns_created)
     }
 
+    /// Whether the objects of a kind that an object creates cannot be shared with another producer.
+    pub fn is_exclusive(&self, object: Resource<'_>, kind: &str) -> bool {
+        self.has(object, |entry| {
+            entry.exclusive.iter().any(|it| it.0.kind == kind)
+        })
+    }
+
     /// Whether what an object creates stays when the object is deleted or no longer names it.
     pub fn leaves_created(&self, object: Resource<'_>) -> bool {
         self.has(object, |entry| entry.leaves_created)
