@@ -30,3 +30,5 @@ kinds:
     kind: "*"
     generates: object.spec.rules.exists(rule, has(rule.generate) && rule.generate.?kind.orValue(kind).endsWith(kind))
   - {group: policies.kyverno.io, kind: GeneratingPolicy, generates: "true"}
+controllers:
+  - {name: Kyverno, images: kyverno/kyverno, charts: kyverno}

@@ -99,3 +99,5 @@ kinds:
       - {kind: Service, name: thanos-ruler-operated, unless: has(object.spec.serviceName)}
 installs:
   - {projects: [kube-prometheus, prometheus-operator], groups: monitoring.coreos.com}
+controllers:
+  - {name: Prometheus operator, images: prometheus-operator, charts: [kube-prometheus, kube-prometheus-stack]}

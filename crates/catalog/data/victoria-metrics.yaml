@@ -15,3 +15,5 @@ kinds:
   - {group: operator.victoriametrics.com, kind: VMAgent, pods: {scrapes: true}}
 installs:
   - {projects: victoria-metrics, groups: victoriametrics.com}
+controllers:
+  - {name: VictoriaMetrics operator, images: victoriametrics/operator, charts: [victoria-metrics-k8s-stack, victoria-metrics-operator]}
