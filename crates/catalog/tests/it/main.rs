@@ -8,5 +8,6 @@ mod operators;
 mod persistence;
 mod programs;
 mod references;
+mod validation;
 mod versions;
 mod words;
