@@ -1,7 +1,7 @@
 # CloudNativePG and its Barman Cloud plugin. Paths are in github.com/cloudnative-pg/cloudnative-pg.
 version: 1
 kinds:
-  - {group: postgresql.cnpg.io, kind: "*", complete: true, deletesCreated: true}
+  - {group: postgresql.cnpg.io, kind: "*", complete: true, deletesCreated: true, exclusive: Service}
   - group: postgresql.cnpg.io
     kind: Cluster
     data: true

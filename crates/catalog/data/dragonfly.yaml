@@ -5,6 +5,7 @@ kinds:
     kind: Dragonfly
     data: true
     deletesCreated: true
+    exclusive: Service
     creates:
       - {kind: Service, name: "{spec.serviceSpec.name|metadata.name}"}
     mayCreate:

@@ -82,12 +82,16 @@ kinds:
     unless: object.spec.target.creationPolicy != 'Owner' || object.spec.externalSecretSpec.target.creationPolicy != 'Owner'
     deletesCreated: true
     ownsCreated: true
+  - group: external-secrets.io
+    kind: [ExternalSecret, ClusterExternalSecret]
+    unless: "!(object.spec.?externalSecretSpec.orValue(object.spec).target.creationPolicy in ['Orphan', 'Owner'])"
+    exclusive: [ConfigMap, Secret]
   # pkg/controllers/externalsecret/externalsecret_controller_template.go: each refresh replaces all data.
   - group: external-secrets.io
     kind: [ExternalSecret, ClusterExternalSecret]
     unless: >-
       [object.spec.?externalSecretSpec.orValue(object.spec)].exists(spec,
-        spec.target.creationPolicy != 'Owner' || spec.refreshPolicy == 'CreatedOnce' || string(spec.refreshInterval).matches('^[0hms]+$'))
+        !(spec.target.creationPolicy in ['Orphan', 'Owner']) || spec.refreshPolicy == 'CreatedOnce' || string(spec.refreshInterval).matches('^[0hms]+$'))
     writes: "*"
   - {group: external-secrets.io, kind: ExternalSecret, when: object.spec.target.creationPolicy == 'Orphan', leavesCreated: true}
 

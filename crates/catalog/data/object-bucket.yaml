@@ -6,6 +6,7 @@ kinds:
     data: true
     deletesCreated: true
     finalizer: true
+    exclusive: [ConfigMap, Secret]
     creates:
       - {kind: [Secret, ConfigMap]}
     refers:

@@ -19,13 +19,13 @@ pub use crate::query::retry_budget::fails_installation;
 pub use crate::query::traffic::ClusterTraffic;
 pub use crate::query::unblocked::{Obstacle, Unblocked};
 pub use crate::runtime::readiness::Waiters;
-use crate::types::KindKey;
 pub use crate::types::broken_reference::{Declared, Hindrance, Withheld};
 pub use crate::types::fields::{has_value, resource};
 pub use crate::types::key_use::{KeyUse, NewKey};
 pub use crate::types::missing::{Doubt, Gap, Guess, Missing, Slip, Suspect, Suspicion};
 pub use crate::types::runtime::{Escalation, MissingKey, Stall, Unhealthy};
 pub use crate::types::timing::QueueRemedy;
+use crate::types::{KindKey, NameKey};
 use crate::{
     ApiRequest, AssumptionBasis, BrokenReference, ClusterResourceRef, Export, Import, Linked,
     ProviderEvidence,
@@ -141,6 +141,23 @@ pub fn broken_references<'a>(
     linked
         .all_broken_references()
         .map(|(it, import)| (it, import, linked.declared.get(&it.import)))
+}
+
+/// Iterates over the objects in a Secret's namespace that add their keys to it.
+pub fn mergers<'a>(
+    linked: &Linked<'a>,
+    secret: &ClusterResourceRef,
+) -> impl Iterator<Item = crate::Deployed<'a>> {
+    let (namespace, name) = secret.item.namespaced_name();
+    let ids = linked
+        .exports
+        .mergers
+        .get(&NameKey::new(&secret.cluster, name));
+    let objects = ids
+        .into_iter()
+        .flatten()
+        .filter_map(|id| linked.deployed(*id));
+    objects.filter(move |object| object.namespace() == namespace)
 }
 
 /// Returns the keys that the controller of an object keeps overwriting in its Secrets.

@@ -1,7 +1,7 @@
-//! FL-R011: several objects write one Secret.
+//! FL-R011: several objects write one Secret, or create the same object.
 
 use ecow::eco_format;
-use link::internal::{catalog, written_keys};
+use link::internal::{catalog, mergers, resource, written_keys};
 use link::{ClusterResourceRef, Export, Linked, ProducedBy};
 use model::Object;
 use yaml::Node;
@@ -20,25 +20,107 @@ pub(crate) const RULE: Rule = Rule {
     check,
 };
 
+/// The way in which the producers of an object conflict.
+#[derive(Clone, Copy, PartialEq)]
+enum Conflict {
+    /// Each requires that it owns the object, and detects the others.
+    Owners,
+    /// Each keeps writing the data of a Secret.
+    Writers,
+    /// Each creates it with its own content.
+    Creators,
+}
+
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
+    let is_merged = |target: &ClusterResourceRef| {
+        target.item.kind() == "Secret" && mergers(linked, target).next().is_some()
+    };
     let mut shared: Vec<_> = linked
         .exports
         .iter()
-        .filter(|(target, exports)| exports.len() > 1 && !target.item.is_undecided())
+        .filter(|(target, exports)| {
+            (exports.len() > 1 || is_merged(target)) && !target.item.is_undecided()
+        })
         .collect();
     shared.sort_by_key(|(target, _)| *target);
 
     for (target, exports) in shared {
         let owners = writers(exports, |export| linked.exclusive_owner(export));
         if owners.len() > 1 {
-            report(target, &owners, true, sink);
-        } else if target.item.kind() == "Secret" {
+            report(target, &owners, Conflict::Owners, sink);
+            continue;
+        }
+
+        if target.item.kind() == "Secret" {
             let all = writers(exports, |export| writer(linked, export));
             if is_contested(linked, &all) {
-                report(target, &all, false, sink);
+                report(target, &all, Conflict::Writers, sink);
+                continue;
+            }
+            if let [(object, export)] = all[..] {
+                check_mergers(linked, target, object, export, sink);
             }
         }
+
+        let creators = writers(exports, |export| creator(linked, target, export));
+        if creators.len() > 1 {
+            report(target, &creators, Conflict::Creators, sink);
+        }
     }
+}
+
+/// Reports the objects that add keys to a Secret whose writer removes them again.
+fn check_mergers(
+    linked: &Linked<'_>,
+    target: &ClusterResourceRef,
+    writer: &Object,
+    export: &Export,
+    sink: &mut Sink<'_>,
+) {
+    if !matches!(written_keys(linked, writer), Some(catalog::Keys::Open)) {
+        return;
+    }
+
+    // Another operator may write only when its own source changes.
+    for merger in mergers(linked, target).filter(|it| it.identity().group == writer.identity.group)
+    {
+        let name = phrases::object(&writer.identity);
+        let message = message!(
+            "{name} removes the keys that {} adds to {}",
+            phrases::object(merger.identity()),
+            target.item
+        );
+        sink.report_object(merger, message)
+            .key(target_key(target))
+            .severity(Severity::Warning)
+            .at(merger.object.node.span)
+            .detail_of(
+                "each refresh of this object replaces all data",
+                export.span,
+                export.component,
+            )
+            .help("combine their data in one object, or give each its own Secret")
+            .done();
+    }
+}
+
+/// Returns the custom resource behind an export, if it cannot share what it creates.
+fn creator<'a>(
+    linked: &'a Linked<'_>,
+    target: &ClusterResourceRef,
+    export: &Export,
+) -> Option<&'a Object> {
+    if !matches!(export.how, ProducedBy::Derived(_)) {
+        return None;
+    }
+
+    let object = linked
+        .component(export.component)?
+        .objects()
+        .get(export.object?)?;
+    let is_exclusive = catalog(linked).is_exclusive(resource(object), target.item.kind())
+        || target.item.kind() == "Secret" && written_keys(linked, object).is_some();
+    is_exclusive.then_some(object)
 }
 
 /// Returns the distinct objects that `select` finds. One that is applied twice is still one writer.
@@ -99,11 +181,10 @@ fn is_contested(linked: &Linked<'_>, writers: &[(&Object, &Export)]) -> bool {
     }
 }
 
-/// `are_owners` is set if all writers are ExternalSecrets, which detect the conflict.
 fn report(
     target: &ClusterResourceRef,
     writers: &[(&Object, &Export)],
-    are_owners: bool,
+    conflict: Conflict,
     sink: &mut Sink<'_>,
 ) {
     let [others @ .., (last, export)] = writers else {
@@ -116,18 +197,22 @@ fn report(
     };
     let names: Vec<_> = writers.iter().map(|(it, _)| describe(it)).collect();
 
-    let (verb, consequence, help) = if are_owners {
-        (
+    let (verb, consequence, help) = match conflict {
+        Conflict::Owners => (
             "owned",
             "only the first to reconcile writes it; the others fail (\"SecretSyncedError\")",
             "give each its own `target.name`, or combine their data in one ExternalSecret",
-        )
-    } else {
-        (
+        ),
+        Conflict::Writers => (
             "written",
             "they overwrite each other's data, or the later one refuses a Secret that it does not own",
             "give each its own Secret, or remove all but one",
-        )
+        ),
+        Conflict::Creators => (
+            "created",
+            "only one of them gets the content that it requests, depending on timing",
+            "rename one of them, or the object that it creates",
+        ),
     };
 
     let message = message!("{} is {verb} by {}", target.item, phrases::join(&names));
@@ -140,6 +225,9 @@ fn report(
         .object(&last.identity)
         .at(export.span)
         .detail(consequence);
+    if conflict == Conflict::Creators {
+        report = report.severity(Severity::Warning);
+    }
 
     for (object, export) in others {
         report = report.detail_of(
