@@ -141,7 +141,7 @@ pub(crate) fn may_be_substituted(cluster: &Cluster<'_>, component: &Component) -
 }
 
 /// Whether a release's chart is rendered with values that may differ in the cluster.
-pub(crate) fn has_unknown_values(entrypoint: &RenderedEntrypoint, release: &Component) -> bool {
+pub fn has_unknown_values(entrypoint: &RenderedEntrypoint, release: &Component) -> bool {
     let is_unknown = |(applier, object): (&Component, &Object)| {
         contains_unknown(&object.node)
             || !failed_substitutions(applier, &object.identity).is_empty()

@@ -9,6 +9,7 @@ pub use schema::{
 
 pub use crate::cache::{evict, retained};
 pub use crate::diagnostic::{Conversion, SkippedPolicy, conversion};
+pub use crate::inputs::has_unknown_values;
 pub use crate::pass::{Reuse, run_cancellable};
 pub use crate::proofs::Proofs;
 pub use crate::secrets::{

@@ -10,6 +10,7 @@ pub(crate) mod flux_installation;
 pub(crate) mod images;
 pub(crate) mod missing_input;
 pub(crate) mod new_key;
+pub(crate) mod operator_validation;
 pub(crate) mod refusals;
 pub(crate) mod removal;
 pub(crate) mod stored_data;

@@ -82,6 +82,13 @@ impl<'a> Sink<'a> {
         }
     }
 
+    /// Records findings that keep their own severity, whatever is configured for the rule.
+    pub(crate) fn without_configured_severity(&mut self, report: impl FnOnce(&mut Self)) {
+        let level = self.level.take();
+        report(self);
+        self.level = level;
+    }
+
     pub(crate) fn rule(&self) -> &'static Rule {
         self.rule
     }

@@ -9,7 +9,7 @@ use model::{Identity, Versions};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Node;
 
-use crate::checks::{flux_installation, images};
+use crate::checks::{flux_installation, images, operator_validation};
 use crate::finding::Subject;
 use crate::framework::supersession::Topic;
 use crate::message::message;
@@ -54,6 +54,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     images::policies::check(linked, sink);
     images::push_branch::check(linked, sink);
     flux_installation::instance::check(linked, sink);
+    operator_validation::check_objects(linked, sink);
 
     let mut versions = linked.world.versions;
     if sink

@@ -1,5 +1,6 @@
 //! FL-D002: a change modifies an immutable field.
 
+use crate::checks::{operator_validation, validation_pass};
 use crate::framework::package_advice::PackageAdvice;
 use crate::{Evidence, FindingSource, Rule, Severity};
 
@@ -10,7 +11,10 @@ pub(crate) const RULE: Rule = Rule {
     evidence: Evidence::Authoritative,
     question: FindingSource::CoreSchema,
     summary: "a change modifies an immutable field",
-    check: crate::checks::validation_pass::report,
+    check: |linked, sink| {
+        validation_pass::report(linked, sink);
+        sink.check_change(operator_validation::check_updates);
+    },
 };
 
 pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::HelpFor(|finding| {
