@@ -23,6 +23,7 @@ impl Comparison {
         // Findings are matched one by one, so this precedes grouping.
         let suppressed = self.take_new_suppressed(&before, &mut analysis);
         self.classify(&before, &mut analysis);
+        self.drop_consequences_of_failures(&mut analysis, options);
         if options.skips_fixes {
             self.complete_new_fixes(&mut analysis);
         }
@@ -110,6 +111,21 @@ impl Comparison {
                     self.head.source_map(),
                 );
             }
+        }
+    }
+
+    /// Removes the new findings that exist only because a failed build lacks objects.
+    fn drop_consequences_of_failures(&self, analysis: &mut Analysis, options: &AnalysisOptions) {
+        let Some(unbroken) = &self.unbroken else {
+            return;
+        };
+        let Sides { base, mut head } = unbroken.analyse_both(options);
+        unbroken.classify(&base, &mut head);
+
+        // Both heads have the same files, and so the same entrypoints.
+        let results = analysis.results.iter_mut().zip(&head.results);
+        for (rendered, (own, other)) in self.head.entrypoints().iter().zip(results) {
+            super::unbroken::drop_consequences(&mut own.findings, rendered, &other.findings);
         }
     }
 

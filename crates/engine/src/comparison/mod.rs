@@ -10,6 +10,7 @@ mod states;
 mod status;
 mod suppressed;
 pub(crate) mod touched;
+mod unbroken;
 mod uncompared;
 mod upgrades;
 pub(crate) mod values;
@@ -41,6 +42,8 @@ pub struct Comparison {
     trees: Option<Arc<AssertUnwindSafe<Sides<Tree>>>>,
     /// In a review, the same comparison with every suspended component resumed, if there is one.
     pub(crate) resumed: Option<Arc<Comparison>>,
+    /// The same comparison with the objects that newly failing builds lack, if there are any.
+    unbroken: Option<Arc<Comparison>>,
     /// The effects of the edits, for the merge of shards.
     edit_evidence: crate::shard::EditEvidence,
 }
@@ -132,8 +135,21 @@ impl Comparison {
     }
 
     /// Compares two rendered revisions, and adds every effect that needs further renders.
-    pub(crate) fn complete(mut revisions: Sides<Revision<'_>>) -> Result<Self, Error> {
+    pub(crate) fn complete(revisions: Sides<Revision<'_>>) -> Result<Self, Error> {
+        let mut unbroken = None;
+        if let Some(head) = unbroken::render(&revisions)? {
+            let base = revisions.base.clone();
+            unbroken = Some(Arc::new(Self::with_effects(Sides { base, head }, None)?));
+        }
+        Self::with_effects(revisions, unbroken)
+    }
+
+    fn with_effects(
+        mut revisions: Sides<Revision<'_>>,
+        unbroken: Option<Arc<Comparison>>,
+    ) -> Result<Self, Error> {
         let mut comparison = Comparison::of_revisions(&mut revisions)?;
+        comparison.unbroken = unbroken;
         comparison.add_edits();
         comparison.add_rollout(&revisions)?;
 
@@ -187,6 +203,7 @@ impl Comparison {
         }
 
         let mut resumed = complete.resume();
+        resumed.unbroken = self.unbroken.as_ref().and_then(|it| it.resumed.clone());
         resumed.add_edits();
         self.edit_evidence.pair(&mut resumed.edit_evidence);
 
@@ -294,6 +311,7 @@ impl Comparison {
             empty,
             trees: trees.map(|trees| Arc::new(AssertUnwindSafe(trees.map(Tree::clone)))),
             resumed: None,
+            unbroken: None,
             edit_evidence: Default::default(),
         }
     }

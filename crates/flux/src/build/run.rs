@@ -473,7 +473,7 @@ impl Builder<'_> {
         Ok(node)
     }
 
-    fn substitute(&mut self, nodes: &mut [Node], env: &dyn Env) -> Result<(), Outcome> {
+    fn substitute(&mut self, nodes: &mut Vec<Node>, env: &dyn Env) -> Result<(), Outcome> {
         if nodes.iter().all(Substitution::is_disabled) {
             return Ok(());
         }
@@ -525,7 +525,7 @@ impl Builder<'_> {
             scope.defaulted.extend(result.uses.defaulted);
             empty.extend(result.uses.empty);
             *node = result.node;
-        })?;
+        });
 
         scope.defaulted.retain(|it| !empty.contains(&it.name));
         self.usage.variables = Some(scope.into());
@@ -582,17 +582,14 @@ impl Builder<'_> {
 
     /// Applies `change` to each object in turn. The controller then looks the object up by ID,
     /// and fails if the ID is ambiguous at that point.
-    fn check_ids(
-        &mut self,
-        nodes: &mut [Node],
-        mut change: impl FnMut(&mut Self, &mut Node),
-    ) -> Result<(), Outcome> {
+    fn check_ids(&mut self, nodes: &mut Vec<Node>, mut change: impl FnMut(&mut Self, &mut Node)) {
         let mut ids: Vec<ResId> = nodes.iter().map(ResId::of).collect();
         let mut count: FxHashMap<ResId, usize> = FxHashMap::default();
         for id in &ids {
             *count.entry(normalize_id(id)).or_default() += 1;
         }
 
+        let mut is_ambiguous = false;
         for (node, id) in nodes.iter_mut().zip(&mut ids) {
             if Substitution::is_disabled(node) {
                 continue;
@@ -607,13 +604,19 @@ impl Builder<'_> {
             }
 
             let matches = count.get(&normalize_id(id)).copied().unwrap_or(0);
-            if matches > 1 {
+            if matches > 1 && !is_ambiguous {
                 let message = eco_format!("in Replace: id matched {matches} resources ({id})");
-                return Err(self.fail(message, Some(node.span)));
+                self.fail(message, Some(node.span));
+                is_ambiguous = true;
             }
         }
 
-        Ok(())
+        // The objects are still known, so other components need not miss them.
+        if is_ambiguous {
+            self.failed = true;
+            let mut seen = FxHashSet::default();
+            nodes.retain(|node| seen.insert(normalize_id(&ResId::of(node))));
+        }
     }
 }
 

@@ -391,6 +391,14 @@ impl Slot {
         self.release.unfetched.is_some() || self.problems.iter().any(is_lacking)
     }
 
+    /// Returns the sources of the variables of the last build.
+    pub fn variable_sources(&self) -> &[ValuesSource] {
+        match self.plan.as_ref().map(|plan| &plan.inputs) {
+            Some(Ok(ComponentInputs::Kustomization(inputs))) => &inputs.values,
+            _ => &[],
+        }
+    }
+
     /// Returns the artifact of the last build.
     pub fn documents(&self) -> Option<&Arc<Documents>> {
         match &self.plan.as_ref()?.inputs {

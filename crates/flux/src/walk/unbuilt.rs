@@ -6,16 +6,21 @@ use kustomize::Documents;
 use model::{
     BootstrapFact, Component, ComponentId, FactOrigin, Provision, RenderedEntrypoint, Spec, State,
 };
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::Node;
 
+use crate::envsubst;
 use crate::heuristics::manifests;
+use crate::objects::values::ValuesSource;
 use crate::repository::build_inputs::{BuildInputs, is_yaml};
 use crate::walk::component::Slot;
 use crate::walk::fixpoint::Walk;
 
 /// The number of namespaces beyond which the files are taken as they are written.
 const MAX_TARGETS: usize = 100;
+
+/// The maximum length of an object's name.
+const MAX_NAME: usize = 253;
 
 impl Walk<'_> {
     /// Returns one fact for each resource in the files that such a Kustomization would apply,
@@ -61,6 +66,7 @@ impl Walk<'_> {
             let mut reader = Reader {
                 targets: Vec::from_iter(component.namespace_override().cloned()),
                 is_overridden: component.namespace_override().is_some(),
+                variables: plain_variables(slot),
                 ..Reader::default()
             };
             for file in &files {
@@ -112,8 +118,30 @@ pub(super) fn record_named(entrypoints: &mut [RenderedEntrypoint], named: &[EcoS
     }
 }
 
+/// Returns the variables of a Kustomization that can be part of a name, except for those of Secrets.
+fn plain_variables(slot: &Slot) -> FxHashMap<EcoString, EcoString> {
+    let config_maps = slot
+        .variable_sources()
+        .iter()
+        .filter_map(|source| match source {
+            ValuesSource::Object(object) if object.identity.kind == "ConfigMap" => {
+                object.node.get("data")
+            }
+            _ => None,
+        });
+    let inline = slot.node.path(&["spec", "postBuild", "substitute"]);
+
+    config_maps
+        .chain(inline)
+        .flat_map(Node::entries)
+        .filter_map(|entry| Some((entry.key.text()?.clone(), entry.value.text()?.clone())))
+        .filter(|(_, value)| value.len() <= MAX_NAME && !yaml::unknown::contains(value))
+        .collect()
+}
+
 #[derive(Default)]
 struct Reader {
+    variables: FxHashMap<EcoString, EcoString>,
     found: Vec<Provision>,
     /// The namespaces that kustomizations set. They also rename Namespace manifests.
     targets: Vec<EcoString>,
@@ -206,6 +234,31 @@ impl Reader {
     }
 
     fn add(&mut self, kind: &str, namespace: &str, name: &str) {
+        // The pattern stays too, because a nested Kustomization has variables of its own.
+        if let Some(expanded) = self.expand(name) {
+            self.add_pattern(kind, namespace, &expanded);
+        }
+        self.add_pattern(kind, namespace, name);
+    }
+
+    /// Substitutes the variables in a name, if it has any and all of them are known.
+    fn expand(&self, name: &str) -> Option<String> {
+        if envsubst::is_plain(name) || name.len() > MAX_NAME {
+            return None;
+        }
+
+        let look_up = |variable: &str, _: bool| {
+            let text = self.variables.get(variable)?.as_str().into();
+            Some(envsubst::Value {
+                text,
+                unknown: false,
+            })
+        };
+        let expansion = envsubst::expand(name, &look_up).ok()?;
+        expansion.undefined.is_empty().then_some(expansion.text)
+    }
+
+    fn add_pattern(&mut self, kind: &str, namespace: &str, name: &str) {
         let name = match name.rsplit_once('}') {
             Some((_, suffix)) => eco_format!("*{suffix}"),
             None => name.into(),

@@ -40,7 +40,7 @@ pub struct Properties {
     /// Whether it checks a requirement of the user, which no cluster enforces.
     pub(crate) is_requirement: bool,
     /// Whether its errors can be the reason why a build fails.
-    pub(crate) explains_failure: bool,
+    pub explains_failure: bool,
     /// The ID of the rule whose findings take precedence where both detect the same problem.
     pub(crate) superseded_by: Option<&'static str>,
     /// Its part in the report of an invalid value.
