@@ -284,7 +284,15 @@ fn link<'a>(
         None => named(node, "namespace"),
     };
     let namespace = namespace.map(|(namespace, _)| namespace);
-    let target = target(object, node, &rule.kind, (namespace, name), scopes)?;
+
+    // The `kind` and `group` of a mapping describe its `name`, and no other field.
+    let untyped = Node::null();
+    let typed = if is_beside_name(object, rule, node) {
+        &untyped
+    } else {
+        node
+    };
+    let target = target(object, typed, &rule.kind, (namespace, name), scopes)?;
     let scope = Scope {
         current: node,
         key,
@@ -336,6 +344,20 @@ fn link<'a>(
             ..Scope::of(object)
         },
     })
+}
+
+/// Whether a mapping has a `name`, but a rule reads its target from another field.
+fn is_beside_name(object: Resource<'_>, rule: &LinkRule, node: &Node) -> bool {
+    let Some(template) = &rule.name else {
+        return false;
+    };
+    if rule.kind.is_empty() || node.get("name").is_none() {
+        return false;
+    }
+
+    let mut others = node.clone();
+    others.remove("name");
+    template.expand(object, &others) == template.expand(object, node)
 }
 
 /// Completes a name with the kind and group in `node`, or the default among `kinds`.

@@ -7,7 +7,7 @@ use kubeapi::Scope;
 use model::internal::Summary;
 use model::{Component, ComponentKey, Object, Reference, SubstituteSource};
 use rustc_hash::{FxHashMap, FxHashSet};
-use yaml::{Node, Span};
+use yaml::{Node, Span, Step};
 
 use crate::collect::links::{self, Links, Mention};
 use crate::collect::surroundings::{Question, Record, Surroundings};
@@ -61,6 +61,7 @@ pub(crate) fn of(
     own.depends_on();
     own.resource_set();
     own.flux_object();
+    own.excuse_incomplete_references();
     own.unrendered_values(values);
 
     let (mut found, more) = (own.imports.found, &of_objects.found);
@@ -199,6 +200,21 @@ impl SpecImports<'_> {
         }
     }
 
+    /// Makes the references without a name or a kind optional. The schema requires both, so
+    /// validation reports the cause.
+    fn excuse_incomplete_references(&mut self) {
+        for import in &mut self.imports.found.imports {
+            let ResourceRef::Object { kind, name, .. } = &import.place.item else {
+                continue;
+            };
+            if kind.is_empty() || name.is_empty() {
+                // The schema of the other references accepts an empty string.
+                import.optional |= matches!(import.cause, Cause::Values | Cause::Substitute)
+                    || !has_empty_reference(self.component);
+            }
+        }
+    }
+
     /// Imports the target and storage namespaces of a release.
     fn release_namespaces(&mut self) {
         if let Some(namespace) = self.component.target_namespace()
@@ -299,6 +315,21 @@ impl SpecImports<'_> {
             }
         }
     }
+}
+
+/// Whether a Flux object sets a `name` or a `kind` outside its Helm values to the empty string.
+fn has_empty_reference(component: &Component) -> bool {
+    let Some(spec) = component.field(&["spec"]) else {
+        return false;
+    };
+
+    let mut found = false;
+    spec.each_scalar(&mut |path, value| {
+        found |= value.as_str() == Some("")
+            && matches!(path.last(), Some(Step::Key("name" | "kind")))
+            && !matches!(path.first(), Some(Step::Key("values")));
+    });
+    found
 }
 
 impl<'a> Imports<'a> {

@@ -492,7 +492,8 @@ impl Builder<'_, '_> {
     fn likely(&mut self, event: Node, reason: Reason, import: &Import) {
         let linked = self.linked;
         let mut installers = linked.likely_installers(import);
-        if installers.is_empty() {
+        let is_evident = |at: &usize| linked.is_named_as_installer(*at, &import.place.item);
+        if !installers.iter().any(is_evident) {
             return;
         }
 

@@ -15,7 +15,7 @@ use crate::lookup::linked::Linked;
 use crate::needs::permitted::Names;
 use crate::types::{
     AssumptionBasis, Cause, ClusterResourceRef, Event, EvidenceLocation, Import, NameKey, Need,
-    Phase, ProviderEvidence, ResourceRef, component_key, has_value,
+    Phase, ProviderEvidence, ResourceRef, component_key, has_value, resource, waits_for,
 };
 use crate::words::{
     BUNDLE_WORDS, GENERIC_WORDS, OPERATOR_SUFFIXES, REFERENCE_PREFIXES, REFERENCE_SUFFIXES,
@@ -298,7 +298,20 @@ impl Linked<'_> {
             import.cause == Cause::CustomResource
                 || !before.contains(&import.event())
                 || self.is_root(import.component) && import.component != at && is_bootstrapped()
+                || self.can_be_met_later(import)
         })
+    }
+
+    /// Whether the target of a reference may follow its component, as a route's Service often does.
+    fn can_be_met_later(&self, import: &Import) -> bool {
+        let component = &self.world.components[import.component];
+        let needs_it_now = |object: &Object| {
+            let manifest = resource(object);
+            catalog::pods::template(manifest).is_some()
+                || waits_for(component, object)
+                    && self.exports.catalog.is_unhealthy_until_reconciled(manifest)
+        };
+        matches!(import.cause, Cause::Reference(_)) && !self.objects(import).any(needs_it_now)
     }
 
     /// Whether an unavailable chart has only a namespace in common with a rendered release that
@@ -367,6 +380,7 @@ impl Linked<'_> {
             State::Opaque(_) if self.component_index().unbuilt.contains(&at) => false,
             _ => {
                 template_could_create(component, item)
+                    || !item.is_flux() && template_installs_into(component, namespace)
                     || self.is_related(component, item)
                     || !item.is_flux() && target.is_some_and(is_target)
             }
@@ -389,6 +403,24 @@ impl Linked<'_> {
         let is_shared =
             |own| shares_word(name, own) || !item.is_flux() && shares_word(namespace, own);
         !is_sibling && names().any(is_shared)
+    }
+
+    /// Whether a component is named as the project of a CRD, and not only after its vendor:
+    /// `acme-operator` and `acme-dns` are for `dns.acme.io`, but `acme-build-agent` is not.
+    pub(crate) fn is_named_as_installer(&self, at: usize, item: &ResourceRef) -> bool {
+        let ResourceRef::Crd { group, kind } = item else {
+            return false;
+        };
+        let vendor = group.rsplit('.').nth(1).unwrap_or_default();
+        let names_api = |word: &str| has_word(group, word) || kind.eq_ignore_ascii_case(word);
+
+        let names = self.names(&self.world.components[at]);
+        names.flat_map(|name| name.split('/')).any(|name| {
+            let mut others = distinctive(name)
+                .filter(|word| !has_word(vendor, word))
+                .peekable();
+            contains_words(name, vendor) && (others.peek().is_none() || others.any(names_api))
+        })
     }
 
     /// Returns the names of a component, its chart or path, its source and its unavailable bases.
@@ -546,17 +578,50 @@ pub(crate) fn template_could_create(component: &Component, item: &ResourceRef) -
     };
 
     let text = yaml::emit_v2(spec);
-    // A template is not valid YAML, and has mappings in block or flow style.
-    let fields = text.split(['\n', '{', '}', ',']);
-    let mut patterns = fields.filter_map(|field| field.trim().strip_prefix("name: "));
     text.contains(&format!("kind: {kind}"))
-        && patterns.any(|pattern| {
-            let pattern = pattern.trim_matches(['"', '\'']);
-            let suffix = pattern.rsplit_once(">>").map_or("", |(_, suffix)| suffix);
-            pattern
-                .split_once("<<")
-                .map_or(name == pattern, |(prefix, _)| {
-                    name.starts_with(prefix) && name.ends_with(suffix)
-                })
-        })
+        && template_values(&text, "name: ").any(|pattern| may_expand_to(pattern, name))
+}
+
+/// Whether the templates of an unrendered ResourceSet have a HelmRelease for a namespace.
+fn template_installs_into(component: &Component, namespace: &str) -> bool {
+    if component.resource_set().is_none() {
+        return false;
+    }
+
+    let listed = component
+        .field(&["spec", "resources"])
+        .into_iter()
+        .flat_map(Node::items);
+    let template = component
+        .field(&["spec", "resourcesTemplate"])
+        .and_then(Node::as_str);
+    let written = template.into_iter().flat_map(|text| text.split("\n---"));
+    let mut documents = listed.map(yaml::emit_v2).chain(written.map(String::from));
+
+    documents.any(|text| {
+        let (_, metadata) = text.split_once("metadata:").unwrap_or_default();
+        let target = template_values(&text, "targetNamespace: ")
+            .chain(template_values(metadata, "namespace: "))
+            .next();
+
+        // A namespace that is only an expression suggests none in particular.
+        text.contains("kind: HelmRelease")
+            && target.is_some_and(|it| may_expand_to(it, namespace) && !may_expand_to(it, ""))
+    })
+}
+
+/// Iterates over the values after a key. A template is not valid YAML, and has mappings in block or
+/// flow style.
+fn template_values<'a>(text: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
+    text.split(['\n', '{', '}', ','])
+        .filter_map(move |field| field.trim().strip_prefix(key))
+        .map(|value| value.trim_matches(['"', '\'']))
+}
+
+fn may_expand_to(pattern: &str, name: &str) -> bool {
+    let Some((prefix, _)) = pattern.split_once("<<") else {
+        return name == pattern;
+    };
+    let suffix = pattern.rsplit_once(">>").map_or("", |(_, suffix)| suffix);
+    name.starts_with(prefix) && name.ends_with(suffix)
 }

@@ -315,17 +315,73 @@ fn arguments(container: &Node) -> Option<Vec<(&str, Span)>> {
         return None;
     }
 
+    let (command, args) = (items(container, "command"), items(container, "args"));
+    let line: Vec<_> = command
+        .iter()
+        .chain(args)
+        .filter_map(Node::as_str)
+        .collect();
+    if has_inline_script(&line) {
+        return None;
+    }
+
     let is_separator = |word: &Node| word.as_str() == Some("--");
     // In `tini -g -- app`, the flags before the separator belong to the wrapper.
-    let command = items(container, "command").rsplit(is_separator).next()?;
-    let args = items(container, "args").split(is_separator).next()?;
+    let command = command.rsplit(is_separator).next()?;
+    let args = args.split(is_separator).next()?;
     let words: Vec<_> = command
         .iter()
         .chain(args)
-        .filter_map(|word| Some((word.text()?.split('=').next()?, word.span)))
+        .filter_map(|word| Some((word.text()?.as_str(), word.span)))
         .collect();
-    let program = words.first().and_then(|(path, _)| path.rsplit('/').next());
-    (!program.is_some_and(|program| words::SHELLS.matches(program))).then_some(words)
+
+    let words = without_env(&words)?;
+    if words.first().is_some_and(|(program, _)| is_shell(program)) {
+        return None;
+    }
+    words
+        .iter()
+        .map(|&(word, span)| Some((word.split('=').next()?, span)))
+        .collect()
+}
+
+fn file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+fn is_shell(program: &str) -> bool {
+    !program.contains('=') && words::SHELLS.matches(file_name(program))
+}
+
+/// Whether a command line has `sh -c`, whichever programs start that shell.
+fn has_inline_script(line: &[&str]) -> bool {
+    let takes_script = |word: &&str| {
+        word.strip_prefix('-')
+            .is_some_and(|flags| flags.contains('c') && flags.chars().all(char::is_alphabetic))
+    };
+    line.iter()
+        .skip_while(|word| !is_shell(word))
+        .any(takes_script)
+}
+
+/// Skips a leading `env` with its options and variables. Returns `None` if it splits a string into
+/// the command.
+fn without_env<'w, 'a>(words: &'w [(&'a str, Span)]) -> Option<&'w [(&'a str, Span)]> {
+    let mut rest = match words {
+        [(program, _), rest @ ..] if file_name(program) == "env" => rest,
+        _ => return Some(words),
+    };
+
+    loop {
+        rest = match rest {
+            [(word, _), ..] if word.starts_with("-S") || word.starts_with("--split-string") => {
+                return None;
+            }
+            [("-u" | "--unset" | "-C" | "--chdir", _), _, tail @ ..] => tail,
+            [(word, _), tail @ ..] if word.starts_with('-') || word.contains('=') => tail,
+            _ => return Some(rest),
+        };
+    }
 }
 
 fn bare(flag: &str) -> &str {
