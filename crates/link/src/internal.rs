@@ -19,6 +19,7 @@ pub use crate::query::retry_budget::fails_installation;
 pub use crate::query::traffic::ClusterTraffic;
 pub use crate::query::unblocked::{Obstacle, Unblocked};
 pub use crate::runtime::readiness::Waiters;
+pub use crate::runtime::webhooks::matches_no_served_kind;
 pub use crate::types::broken_reference::{Declared, Hindrance, Withheld};
 pub use crate::types::fields::{has_value, resource};
 pub use crate::types::key_use::{KeyUse, NewKey};
@@ -76,6 +77,20 @@ pub fn rests_on_record(linked: &Linked<'_>, resource: &ClusterResourceRef) -> bo
         || (linked.given.recorded.lacks(resource)
             && !linked.given.has(resource)
             && linked.exports.producers(resource).is_empty())
+}
+
+/// Returns the webhooks that operators register at run time.
+pub fn registered_webhooks<'a>(linked: &'a Linked<'_>) -> &'a [crate::Webhook] {
+    &linked.runtime.registered_webhooks
+}
+
+/// Whether the ServiceAccount of a workload may change the labels of its own pods.
+pub fn may_label_own_pods(linked: &Linked<'_>, workload: crate::Deployed<'_>) -> bool {
+    let managers = linked.exports.permissions.pod_managers();
+    managers
+        .filter(|it| it.component == workload.owner() && it.object == workload.id.index())
+        .flat_map(|it| &it.grants)
+        .any(|grant| grant.edits_pods(workload.namespace()))
 }
 
 /// Returns the awaited objects that do not become healthy.

@@ -42,6 +42,14 @@ impl Grant {
             })
     }
 
+    /// Whether the rule allows editing the pods of a namespace.
+    pub(crate) fn edits_pods(&self, namespace: &str) -> bool {
+        self.writes
+            && self.group.is_empty()
+            && self.resources.iter().any(|it| it == "pods" || it == "*")
+            && self.namespace.as_ref().is_none_or(|own| own == namespace)
+    }
+
     /// Whether `resourceNames` has a name.
     pub(crate) fn lists(&self, name: &str) -> bool {
         self.names.iter().any(|known| known == name)

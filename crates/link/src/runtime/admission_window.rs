@@ -12,7 +12,6 @@ use schedule::{Delay, Event as Node, Graph};
 use crate::graph::delay;
 use crate::graph::order::Order;
 use crate::lookup::linked::Linked;
-use crate::runtime::registered_webhooks;
 use crate::types::{
     AdmissionWindow, Backend, Cause, Deployed, EdgeKind, Event, Phase, Reason, ResourceRef,
     Webhook, WindowOrder, object_span, waits_for,
@@ -30,8 +29,8 @@ pub(crate) fn find(linked: &Linked<'_>, order: &mut Order) -> Vec<AdmissionWindo
         windows.extend(windows_of(linked, webhook, order).into_iter().flatten());
     }
 
-    for webhook in registered_webhooks::collect(linked) {
-        let found = windows_of(linked, &webhook, order).into_iter().flatten();
+    for webhook in &linked.runtime.registered_webhooks {
+        let found = windows_of(linked, webhook, order).into_iter().flatten();
         // Kyverno registers the webhook of a policy only once it runs and has read the policy,
         // which is later than the start of the components that are applied with the policy.
         windows.extend(found.filter(|window| match window.order {

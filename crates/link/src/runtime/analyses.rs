@@ -19,6 +19,7 @@ impl Linked<'_> {
     pub(crate) fn analyse_runtime(&self) -> RuntimeAnalysis {
         RuntimeAnalysis {
             webhooks: webhooks::collect(self),
+            registered_webhooks: super::registered_webhooks::collect(self),
             windows: Vec::new(),
             quota_violations: quota::violations(self),
             hook_conflicts: hook_order::conflicts(self),

@@ -11,8 +11,8 @@ use yaml::Node;
 use crate::lookup::linked::Linked;
 use crate::runtime::hook_order::is_installed;
 use crate::types::{
-    Backend, BackendFault, ClusterResourceRef, Deployed, Interception, Webhook, core_object,
-    is_custom, is_early, is_hook, items_at,
+    Backend, BackendFault, ClusterResourceRef, Deployed, Interception, Need, ResourceRef, Webhook,
+    core_object, is_custom, is_early, is_hook, is_literal, items_at,
 };
 
 pub(crate) const ADMISSION_GROUP: &str = "admissionregistration.k8s.io";
@@ -145,6 +145,64 @@ fn backend(linked: &Linked<'_>, configuration: Deployed<'_>, webhook: &Webhook) 
     } else {
         Backend::Workloads(workloads.iter().map(|workload| workload.id).collect())
     }
+}
+
+/// Whether a webhook has rules, and all of them are for resources that nothing serves. A server may
+/// fill in missing rules at run time.
+pub fn matches_no_served_kind(linked: &Linked<'_>, webhook: &Webhook) -> bool {
+    let Some(configuration) = linked.deployed(webhook.configuration) else {
+        return false;
+    };
+
+    let is_idle = |rule: &Node| {
+        let (groups, resources) = (
+            items_at(rule, &["apiGroups"]),
+            items_at(rule, &["resources"]),
+        );
+        let is_unserved =
+            |group: &str| !may_serve(linked, configuration.cluster(), group, resources);
+        !groups.is_empty() && groups.iter().all(|it| it.as_str().is_some_and(is_unserved))
+    };
+    !webhook.entries.is_empty()
+        && webhook.entries.iter().all(|entry| {
+            let rules = items_at(entry, &["rules"]);
+            !rules.is_empty() && rules.iter().all(is_idle) && candidates(linked, entry).is_empty()
+        })
+}
+
+/// Whether a cluster may serve one of the `resources` of an API group.
+fn may_serve(linked: &Linked<'_>, cluster: &str, group: &str, resources: &[Node]) -> bool {
+    if group == "*" || !is_literal(group) || !is_custom(group) || !linked.is_known(cluster) {
+        return true;
+    }
+
+    let kinds = linked.exports.kinds_of_group(cluster, group);
+    let is_listed = |plural: &str| {
+        let mut names = resources
+            .iter()
+            .filter_map(|it| it.as_str()?.split('/').next());
+        names.any(|name| name == "*" || name == plural || !is_literal(name))
+    };
+    let mut crds = kinds
+        .iter()
+        .flat_map(|kind| linked.exports.crds(cluster, group, kind));
+    if crds.any(|export| is_listed(&export.crd.plural)) {
+        return true;
+    }
+
+    // An object without a CRD in Git shows that something else serves its group.
+    let any_kind = ResourceRef::Crd {
+        group: group.into(),
+        kind: "".into(),
+    };
+    let crd = ClusterResourceRef::new(cluster, any_kind);
+    let mut aggregated = linked.objects_of_kind("apiregistration.k8s.io", "APIService");
+    kinds.is_empty() && linked.inventory.kinds.contains_key(group)
+        || aggregated.any(|api| api.string(&["spec", "group"]) == Some(group))
+        || linked.given.recorded.serves(group)
+        || linked.given.runtime_crds(group).next().is_some()
+        || linked.is_preexisting(&crd)
+        || linked.close_provider(Need::new(&crd, &[])).is_some()
 }
 
 /// Matches objects against the entries of webhook configurations.

@@ -22,6 +22,8 @@ pub struct RuntimeAnalysis {
     pub hook_conflicts: Vec<HookConflict>,
     /// Components whose ServiceAccount lacks permissions.
     pub denials: Vec<Denial>,
+    /// The webhooks that operators register at run time.
+    pub(crate) registered_webhooks: Vec<Webhook>,
     pub(crate) unhealthy: Vec<Unhealthy>,
     pub(crate) missing_keys: Vec<MissingKey>,
 }

@@ -89,6 +89,16 @@ fn check_selector(
         return;
     }
 
+    let labels_itself = |namespace: &&str| {
+        let mut workloads = linked
+            .workloads()
+            .filter(|it| it.cluster() == cluster && it.namespace() == *namespace);
+        workloads.any(|it| may_add_labels(linked, sink.change(), it, selector))
+    };
+    if intended.is_none() && is_broken && target == "Pod" && namespaces.iter().any(labels_itself) {
+        return;
+    }
+
     let labels = describe(selector);
     let selects_api_server = labels
         .iter()
@@ -215,6 +225,39 @@ fn is_broken_by(
             .is_some();
         stays || !is_edited && old.identity().kind == "Service" && change.is_deleted(it.id)
     })
+}
+
+/// Whether a workload matches a part of a selector, and may put the other labels on its own pods, as
+/// an elected leader does.
+fn may_add_labels(
+    linked: &Linked<'_>,
+    change: Option<&ChangeSet<'_>>,
+    workload: Deployed<'_>,
+    selector: &Node,
+) -> bool {
+    if !link::internal::may_label_own_pods(linked, workload) {
+        return false;
+    }
+
+    // No program sets a label that the template has just lost, or one that identifies an application.
+    let old = change.and_then(|it| it.base.pods(it.earlier(workload)?.id).next());
+    let is_static = |key: &str| {
+        let mut pods = linked.pods(workload.id).chain(old);
+        key == "app"
+            || key.starts_with("app.kubernetes.io/")
+            || pods.any(|pod| pod.template.path(&["metadata", "labels", key]).is_some())
+    };
+
+    let mut rest = selector.clone();
+    if let Some(pairs) = rest.get_mut("matchLabels").and_then(Node::entries_mut) {
+        pairs.retain(|pair| pair.key.as_str().is_none_or(is_static));
+    }
+    if let Some(terms) = rest.get_mut("matchExpressions").and_then(Node::items_mut) {
+        terms.retain(|term| term.str_at(&["key"]).is_none_or(is_static));
+    }
+
+    let matching = linked.select_pods(workload.cluster(), workload.namespace(), &rest);
+    !describe(&rest).is_empty() && matching.iter().any(|it| it.id == workload.id)
 }
 
 /// Whether Git has the workload of a Service in another namespace, or in a file that nothing lists.

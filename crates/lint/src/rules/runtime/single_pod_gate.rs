@@ -25,7 +25,8 @@ const MANY: usize = 3;
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     let scalers = linked.autoscalers();
     let mut gated: BTreeMap<_, BTreeMap<_, Deployed<'_>>> = BTreeMap::new();
-    for webhook in &linked.runtime.webhooks {
+    let registered = link::internal::registered_webhooks(linked);
+    for webhook in linked.runtime.webhooks.iter().chain(registered) {
         if let Backend::Workloads(workloads) = &webhook.backend
             && let [server] = workloads.as_slice()
         {

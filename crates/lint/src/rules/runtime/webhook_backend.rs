@@ -51,10 +51,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 "scale the workload up, or remove this object",
             ),
         };
+
+        let is_idle = link::internal::matches_no_served_kind(linked, webhook);
         let consequence = match (configuration.identity().kind.as_str(), webhook.fails_closed) {
             ("APIService", _) => {
                 "discovery of the API fails, which also blocks the deletion of namespaces"
             }
+            _ if is_idle => "its rules match no resource that the cluster is known to serve",
             (_, true) => {
                 "the API server rejects every matching request (\"failed calling webhook\")"
             }
@@ -67,7 +70,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             message!("{name} calls {service}, which {problem}"),
         )
         .key(eco_format!("{service}"))
-        .severity(if webhook.fails_closed {
+        .severity(if webhook.fails_closed && !is_idle {
             Severity::Error
         } else {
             Severity::Info
