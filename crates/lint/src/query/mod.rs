@@ -19,6 +19,7 @@ pub(crate) mod namespaces;
 pub(crate) mod near_misses;
 pub(crate) mod platforms;
 pub(crate) mod rbac;
+pub(crate) mod readers;
 pub(crate) mod rejected;
 pub(crate) mod services;
 pub(crate) mod setting;

@@ -1,5 +1,7 @@
 //! FL-D008: changes in a chart's `crds/` that Helm does not apply.
 
+use std::collections::BTreeSet;
+
 use config::Level;
 use kubeapi::Crd;
 use model::ObjectId;
@@ -93,6 +95,7 @@ fn stale_crd(
         .collect();
 
     if found.is_empty() {
+        let (level, reach) = reach(changes, old, &crd);
         found.push(
             Diagnostic::about(
                 RULE,
@@ -100,9 +103,10 @@ fn stale_crd(
                 new.node.span,
                 format!("`{release}` {verb} apply the change to {new}"),
             )
-            .level(Level::Warning)
+            .level(level)
             .cause(release)
             .note("the new version of the chart runs with the old CRDs")
+            .note(reach)
             .help(help),
         );
     }
@@ -111,6 +115,38 @@ fn stale_crd(
         .into_iter()
         .map(|one| doubt.into_iter().fold(one, Diagnostic::uncertain))
         .collect()
+}
+
+/// Returns the level of a CRD that stays old, and a note on who is affected.
+fn reach(changes: &Changes<'_>, old: Option<&Applied<'_>>, crd: &Crd) -> (Level, String) {
+    let users = changes.objects_of(&crd.group, &crd.kind);
+    if let Some(first) = users.iter().min_by_key(|user| &user.object.identity) {
+        let note = match users.len() - 1 {
+            0 => format!("this affects {first}"),
+            more => format!("this affects {first} and {more} more"),
+        };
+        return (Level::Warning, note);
+    }
+
+    // A controller watches its kinds even while they have no objects.
+    let versions = |crd: &Crd| -> BTreeSet<_> {
+        let served = crd.versions.iter().filter(|it| it.served || it.storage);
+        served
+            .map(|it| (it.name.clone(), it.served, it.storage))
+            .collect()
+    };
+    let installed = old.and_then(|old| Crd::read(&old.node));
+    if installed.is_some_and(|old| old.scope == crd.scope && versions(&old) == versions(crd)) {
+        (
+            Level::Info,
+            format!("no rendered object has the kind `{}`", crd.kind),
+        )
+    } else {
+        (
+            Level::Warning,
+            "this affects its controller, which expects other API versions".into(),
+        )
+    }
 }
 
 /// Returns an error that an object has under the old CRD only.

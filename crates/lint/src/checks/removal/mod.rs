@@ -8,6 +8,7 @@ pub(crate) mod first_step;
 pub(crate) mod flux;
 pub(crate) mod needs;
 pub(crate) mod operator;
+pub(crate) mod recreation;
 pub(crate) mod successor;
 
 use ecow::{EcoString, eco_format};

@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::workload::{Mount, Pod, absolute};
-use link::internal::resource;
+use link::internal::{LinkedContainer, resource};
 use link::{Deployed, Linked};
 use transition::internal::{Sides, may_hold_data};
 use yaml::Node;
 
 use crate::checks::removal::data::mounted_claims;
 use crate::message::message;
+use crate::query::setting;
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -33,6 +34,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             continue;
         }
         let Some(problem) = problem(change, workload) else {
+            report_widened(change, workload, sink);
             continue;
         };
 
@@ -48,8 +50,27 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     }
 }
 
+/// Notes a mount that becomes a parent of its old directory, without harm.
+fn report_widened<'a>(change: &ChangeSet<'a>, workload: Sides<Deployed<'a>>, sink: &mut Sink<'_>) {
+    let moved = moved_mounts(change, workload);
+    let Some(MovedMount {
+        path,
+        found_at: Some(found_at),
+    }) = moved.first()
+    else {
+        return;
+    };
+
+    let name = phrases::object(workload.head.identity());
+    let message = message!("{name} finds the contents of `{path}` at `{found_at}` now");
+    sink.report_object(workload.head, message)
+        .at(workload.head.object.node.span)
+        .severity(Severity::Info)
+        .done();
+}
+
 /// Describes how a workload loses its data, as a sentence without its subject.
-fn problem(change: &ChangeSet<'_>, workload: Sides<Deployed<'_>>) -> Option<EcoString> {
+fn problem<'a>(change: &ChangeSet<'a>, workload: Sides<Deployed<'a>>) -> Option<EcoString> {
     let lost = lost_claims(change, workload);
     if !lost.is_empty() {
         return Some(eco_format!(
@@ -68,10 +89,8 @@ fn problem(change: &ChangeSet<'_>, workload: Sides<Deployed<'_>>) -> Option<EcoS
         return Some("no longer requests storage".into());
     }
 
-    let path = moved_mount(
-        &writable_mounts(change.base, base),
-        &writable_mounts(change.head, head),
-    )?;
+    let moved = moved_mounts(change, workload);
+    let path = moved.iter().find(|it| it.found_at.is_none())?.path;
     Some(eco_format!("mounts another directory at `{path}`"))
 }
 
@@ -198,22 +217,80 @@ fn store<'a>(pod: &'a Pod, mount: &'a Mount) -> Option<&'a str> {
         .or(volume.node.get("emptyDir").map(|_| ""))
 }
 
-/// Returns a path that shows other data, although its old volume is not simply replaced: another
+/// A path that shows other data than before.
+struct MovedMount<'a> {
+    path: &'a str,
+    /// The new path of the old data, if the program evidently still finds it.
+    found_at: Option<EcoString>,
+}
+
+/// Returns the paths that show other data, although their old volume is not simply replaced: another
 /// directory, another of the pod's volumes, or no storage at all. An NFS export has data of its own.
-fn moved_mount<'a>(
-    old: &BTreeSet<WritableMount<'a>>,
-    new: &BTreeSet<WritableMount<'a>>,
-) -> Option<&'a str> {
-    for gone in old.difference(new).filter(|mount| !mount.is_temporary()) {
+fn moved_mounts<'a>(change: &ChangeSet<'a>, workload: Sides<Deployed<'a>>) -> Vec<MovedMount<'a>> {
+    let old = writable_mounts(change.base, workload.base);
+    let new = writable_mounts(change.head, workload.head);
+
+    let mut moved = Vec::new();
+    for gone in old.difference(&new).filter(|mount| !mount.is_temporary()) {
         let store_stays = new.iter().any(|mount| mount.store == gone.store);
-        let hides_data = |added: &WritableMount<'_>| {
+        let hides_data = |added: &&WritableMount<'_>| {
             added.path == gone.path
                 && !added.is_export()
                 && (store_stays || added.is_temporary() && gone.is_export())
         };
-        if new.difference(old).any(hides_data) {
-            return Some(gone.path);
+        if let Some(added) = new.difference(&old).find(hides_data) {
+            // A database whose files sink by one level starts empty, so a parent alone is not enough.
+            let found_at = path_below(gone, added).filter(|path| {
+                names_path(change.head, workload.head, path)
+                    && !names_path(change.base, workload.base, path)
+                    || is_shared(change.base, workload.base, added)
+            });
+            moved.push(MovedMount {
+                path: gone.path,
+                found_at,
+            });
         }
     }
-    None
+    moved
+}
+
+/// Returns the path at which the mount of a `parent` directory shows that of an `old` mount.
+fn path_below(old: &WritableMount<'_>, parent: &WritableMount<'_>) -> Option<EcoString> {
+    let rest = old
+        .directory
+        .strip_prefix(parent.directory.trim_end_matches('/'))?;
+    (old.store == parent.store && rest.starts_with('/'))
+        .then(|| absolute(&format!("{}{rest}", parent.path)))
+}
+
+/// Whether a setting of a workload has a directory, or a path in it.
+fn names_path<'a>(linked: &'a Linked<'a>, workload: Deployed<'a>, directory: &str) -> bool {
+    for container in LinkedContainer::all(linked, workload) {
+        for setting in container.settings() {
+            let mut rests =
+                setting::paths(&setting).filter_map(|(_, it)| it.strip_prefix(directory));
+            if rests.any(|rest| rest.is_empty() || rest.starts_with('/')) {
+                return true;
+            }
+        }
+    }
+    false
+}
+
+/// Whether another lasting workload has the same mount, which makes it a common tree of files.
+fn is_shared<'a>(
+    linked: &'a Linked<'a>,
+    workload: Deployed<'_>,
+    mount: &WritableMount<'a>,
+) -> bool {
+    // The claims of a template belong to one StatefulSet, whatever their name.
+    if !workload.items(&["spec", "volumeClaimTemplates"]).is_empty() {
+        return false;
+    }
+
+    linked
+        .workloads()
+        .filter(|it| it.cluster() == workload.cluster() && it.namespace() == workload.namespace())
+        .filter(|it| it.identity() != workload.identity() && it.identity().group == "apps")
+        .any(|other| writable_mounts(linked, other).contains(mount))
 }

@@ -1,6 +1,7 @@
 //! FL-D003: an object moves away from a component that deletes it.
 
-use std::collections::BTreeMap;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::{EcoString, eco_format};
 use link::{Deployed, Linked};
@@ -9,6 +10,7 @@ use transition::internal::{Sides, may_hold_data, renames_only_chart, unapplied_m
 use transition::reinstall_reason;
 
 use crate::checks::removal::deletion::pitfall;
+use crate::checks::removal::recreation::Recreation;
 use crate::checks::removal::{annotate_command, first_step, flux};
 use crate::framework::package_advice::PackageAdvice;
 use crate::message::{Message, message};
@@ -57,12 +59,50 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             .extend(dependents.get(&pair.base).into_iter().flatten());
     }
 
+    let recreation = LazyCell::new(|| Recreation::new(change));
     for moved in moves.values() {
-        report(change, moved, sink);
+        report(change, moved, &affected(change, moved, &recreation), sink);
     }
 }
 
-fn report(change: &ChangeSet<'_>, moved: &Move<'_>, sink: &mut Sink<'_>) {
+/// Names the objects that are harmed if the old owner deletes what moves.
+fn affected<'a>(
+    change: &ChangeSet<'a>,
+    moved: &Move<'a>,
+    recreation: &Recreation<'_, 'a>,
+) -> Vec<Message> {
+    let mut objects = Vec::new();
+    for object in &moved.objects {
+        objects.extend(recreation.affected(object.base));
+        if !is_restored(*object) {
+            objects.push(object.base.object);
+        }
+    }
+    for old in moved
+        .endangered
+        .iter()
+        .filter_map(|id| change.base.deployed(*id))
+    {
+        objects.extend(recreation.affected(old));
+    }
+
+    let identities: BTreeSet<_> = objects.iter().map(|it| &it.identity).collect();
+    identities.into_iter().map(phrases::object).collect()
+}
+
+/// Whether the new owner creates a deleted object again. Helm does so only with an installation, an
+/// upgrade or drift detection.
+fn is_restored(object: Sides<Deployed<'_>>) -> bool {
+    let (old, new) = (object.base.component, object.head.component);
+    let drift = new.field(&["spec", "driftDetection", "mode"]);
+
+    unapplied_mark(object.head.object).is_none()
+        && (new.release().is_none()
+            || old.key == new.key
+            || drift.and_then(yaml::Node::as_str) == Some("enabled"))
+}
+
+fn report(change: &ChangeSet<'_>, moved: &Move<'_>, affected: &[Message], sink: &mut Sink<'_>) {
     let Some(&first) = moved.objects.first() else {
         return;
     };
@@ -84,12 +124,22 @@ fn report(change: &ChangeSet<'_>, moved: &Move<'_>, sink: &mut Sink<'_>) {
     if moved.objects.len() == 1 {
         finding = finding.object(first.head.identity());
     }
-    finding
+    finding = finding
         .key(eco_format!("{}", old.key))
         .at(first.head.object.node.span)
         .detail(consequence)
-        .details(change.late_protection(first.base.id.component()))
-        .details(stakes(change, moved))
+        .details(change.late_protection(first.base.id.component()));
+
+    finding = if affected.is_empty() {
+        finding
+            .severity(Severity::Info)
+            .detail("the new owner restores what is deleted, and no running workload uses it")
+    } else {
+        finding
+            .details(stakes(change, moved))
+            .detail(eco_format!("this affects {}", phrases::join(affected)))
+    };
+    finding
         .details(moved.objects.iter().filter_map(|it| unadopted(it.head)))
         .details(
             moved

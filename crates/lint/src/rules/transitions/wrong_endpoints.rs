@@ -116,6 +116,7 @@ fn stray_workload(
 /// Whether a workload is meant to stay available during a rollout.
 fn rolls_out_seamlessly(workload: Deployed<'_>) -> bool {
     match workload.identity().kind.as_str() {
+        _ if workload.replicas() == Some(0) => false,
         "Deployment" => keeps_old_pods(workload),
         "DaemonSet" => true,
         _ => workload.replicas() > Some(1),
