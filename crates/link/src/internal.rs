@@ -12,7 +12,6 @@ pub use crate::collect::kubelet::{Fault, Refusal, lacks_port};
 pub use crate::collect::preexisting::is_declarable;
 pub use crate::graph::events::graph_with_likely_edges;
 pub use crate::graph::order::Order;
-pub use crate::needs::assumptions::ONLY_DECLARED;
 pub use crate::needs::base::{Base, History};
 pub use crate::query::container::{Channel, Files, LinkedContainer, Setting};
 pub use crate::query::retry_budget::fails_installation;
@@ -130,6 +129,11 @@ pub fn assumption_basis(name: &str) -> Option<AssumptionBasis> {
         AssumptionBasis::Operator,
     ];
     all.into_iter().find(|basis| basis.name() == name)
+}
+
+/// Whether only `externals` supports an assumption, against the cluster's record.
+pub fn is_only_declared(assumption: &crate::Assumption) -> bool {
+    assumption.is_only_declared
 }
 
 /// Whether the assumed provider is a component or one of its objects.

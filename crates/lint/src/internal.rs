@@ -5,13 +5,14 @@ pub use crate::advice::fix::{Editors, resolve as resolve_edit};
 pub use crate::advice::unfetched::{describe_unfetched, is_unfetched};
 pub use crate::checks::removal::first_step::first_steps;
 pub use crate::checks::sync_path::notes::explain_reverts;
-pub use crate::checks::sync_path::recovery::is_recovery_note;
 pub use crate::checks::updates::{Update, list as updates};
 pub use crate::checks::values::unread_help;
 pub use crate::compat::former::{FirstError, Former, former, with_former_root};
 pub use crate::compat::message::{message_of, rename_kustomizations};
 pub use crate::compat::placement::{is_at_removed_line, origin, other_locations, place};
-pub use crate::compat::record::{affected, near_misses, outside_resource, proposals};
+pub use crate::compat::record::{
+    affected, near_misses, outside_resource, proposals, recovery_notes,
+};
 pub use crate::compat::secrets::{hashable, hashable_source};
 pub use crate::finding::{Affected, Fixability, OutsideResource, Proposal, Subject};
 pub use crate::framework::grouping::group_all;

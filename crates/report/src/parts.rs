@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
-use link::internal::ONLY_DECLARED;
 use lint::Severity;
 use lint::internal::Scope;
 
@@ -110,7 +109,7 @@ pub(crate) fn only_declared(report: &Report) -> Option<String> {
     let mut claims = Vec::new();
     for entrypoint in &report.entrypoints {
         let assumed = entrypoint.assumed_resources.iter();
-        for assumption in assumed.filter(|it| it.reason == ONLY_DECLARED) {
+        for assumption in assumed.filter(|it| it.is_only_declared) {
             claims.push(match report.entrypoints.len() {
                 1 => assumption.claim.to_string(),
                 _ => format!("{} in `{}`", assumption.claim, entrypoint.name()),
@@ -123,7 +122,9 @@ pub(crate) fn only_declared(report: &Report) -> Option<String> {
         0 => String::new(),
         more => format!(", and {more} more"),
     };
-    Some(format!("assumed: {first}{others} ({ONLY_DECLARED})"))
+    Some(format!(
+        "assumed: {first}{others} (declared under `externals`, but absent from the cluster's record)"
+    ))
 }
 
 /// States whether anything is broken on a running cluster, and what that answer rests on.

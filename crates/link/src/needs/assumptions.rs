@@ -11,7 +11,7 @@ use crate::types::{
 };
 
 /// The reason of an assumption that only a declaration supports, against the cluster's record.
-pub const ONLY_DECLARED: &str = "declared under `externals`, but absent from the cluster's record";
+const ONLY_DECLARED: &str = "declared under `externals`, but absent from the cluster's record";
 
 impl Linked<'_> {
     /// Returns the assumptions of the analysis, weakest evidence first.
@@ -97,7 +97,10 @@ impl Linked<'_> {
                 let claim = claim(&import.place);
                 listed
                     .entry((evidence.basis, claim.clone()))
-                    .or_insert_with(|| assumption(Some(&import.place), claim, &evidence))
+                    .or_insert_with(|| Assumption {
+                        is_only_declared: true,
+                        ..assumption(Some(&import.place), claim, &evidence)
+                    })
                     .imports
                     .push(index);
             }
@@ -132,6 +135,7 @@ fn assumption(
         claim,
         evidence: evidence.clone(),
         imports: Vec::new(),
+        is_only_declared: false,
     }
 }
 

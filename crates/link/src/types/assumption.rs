@@ -19,6 +19,8 @@ pub struct Assumption {
     pub evidence: ProviderEvidence,
     /// The imports that rely on it, as indices into [`crate::Linked::imports`].
     pub imports: Vec<usize>,
+    /// Whether only `externals` supports it, against the cluster's record.
+    pub(crate) is_only_declared: bool,
 }
 
 /// Evidence that something other than a rendered manifest provides a resource.

@@ -25,6 +25,8 @@ pub(crate) struct Record {
     /// Only the first member has it.
     extent: Extent,
     guess: Option<EcoString>,
+    /// Indices into the notes of the finding that has the member.
+    recovery_notes: Vec<usize>,
     is_separate: bool,
     absence: Option<Absence>,
     is_raised: bool,
@@ -33,6 +35,15 @@ pub(crate) struct Record {
     pub(super) former: Option<Former>,
     pub(super) renamed_root: Option<Arc<RenamedRoot>>,
     pub(super) placement: Option<Placement>,
+}
+
+impl Record {
+    /// Accounts for `count` notes that are inserted before those of its diagnostic.
+    pub fn shift_notes(&mut self, count: usize) {
+        for index in &mut self.recovery_notes {
+            *index += count;
+        }
+    }
 }
 
 impl Diagnostic {
@@ -52,6 +63,7 @@ impl Diagnostic {
                 doubt: self.doubt.clone(),
                 record: Record {
                     guess: self.guess.clone(),
+                    recovery_notes: self.recovery_notes.clone(),
                     is_separate: self.is_separate,
                     absence: self.absence.clone(),
                     is_raised: self.is_raised,
@@ -112,6 +124,22 @@ pub fn near_misses(finding: &Finding) -> &BTreeSet<EcoString> {
 
     let first = finding.members.first();
     first.map_or(&NONE, |member| &member.record.extent.near_misses)
+}
+
+/// Returns the indices of the notes which say that a revert is not enough.
+pub fn recovery_notes(finding: &Finding) -> BTreeSet<usize> {
+    let members = finding.members.iter();
+    members
+        .flat_map(|it| &it.record.recovery_notes)
+        .copied()
+        .collect()
+}
+
+/// Makes the next note that a finding gains one of its [`recovery_notes`].
+pub(crate) fn mark_next_note_as_recovery(finding: &mut Finding) {
+    for member in &mut finding.members {
+        member.record.recovery_notes.push(finding.details.len());
+    }
 }
 
 /// Removes some of the fixes of a member. Returns whether there were any to remove.

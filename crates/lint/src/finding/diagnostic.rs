@@ -38,6 +38,8 @@ pub(crate) struct Diagnostic {
 
     pub message: Message,
     pub details: Vec<Detail>,
+    /// The indices of the notes which say that a revert is not enough. No report omits them.
+    pub recovery_notes: Vec<usize>,
     pub help: Option<EcoString>,
     /// The fixes. There are several only if it needs them all.
     pub proposals: Vec<Proposal>,

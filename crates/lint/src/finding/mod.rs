@@ -213,6 +213,7 @@ impl Finding {
         );
         for member in &mut self.members {
             member.first_note = member.first_note.map(|index| index + 1);
+            member.record.shift_notes(1);
         }
     }
 }

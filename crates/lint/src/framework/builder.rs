@@ -96,6 +96,13 @@ impl<'s, 'a> FindingBuilder<'s, 'a> {
         self.push(message.into(), None, None)
     }
 
+    /// Adds one of [`Diagnostic::recovery_notes`].
+    pub(crate) fn recovery_note(mut self, message: EcoString) -> Self {
+        let index = self.diagnostic.details.len();
+        self.diagnostic.recovery_notes.push(index);
+        self.detail(message)
+    }
+
     /// Adds several notes.
     pub(crate) fn details(self, messages: impl IntoIterator<Item = EcoString>) -> Self {
         messages.into_iter().fold(self, Self::detail)

@@ -133,6 +133,7 @@ fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
         let message = (grouping.message)(number, &merged);
         let note = std::mem::replace(&mut merged.message, message);
         merged.details.insert(0, detail(note, &merged));
+        shift_notes(&mut merged, 1);
         if let Some(help) = grouping.help {
             let first = merged.help.take();
             merged.help = Some(help(first.as_deref().unwrap_or_default()));
@@ -143,6 +144,7 @@ fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
     let mut seen: FxHashSet<_> = merged.components.iter().cloned().collect();
     for mut member in all {
         mark_first_note(&mut member, merged.details.len());
+        shift_notes(&mut member, merged.details.len() + 1);
         merged.members.append(&mut member.members);
 
         let note = detail(member.message.clone(), &member);
@@ -176,6 +178,12 @@ fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
 fn mark_first_note(finding: &mut Finding, index: usize) {
     if let Some(member) = finding.members.first_mut() {
         member.first_note = Some(index);
+    }
+}
+
+fn shift_notes(finding: &mut Finding, count: usize) {
+    for member in &mut finding.members {
+        member.record.shift_notes(count);
     }
 }
 

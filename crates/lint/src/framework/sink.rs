@@ -137,6 +137,7 @@ impl<'a> Sink<'a> {
             subject: None,
             message: message.into(),
             details: Vec::new(),
+            recovery_notes: Vec::new(),
             help: None,
             proposals: Vec::new(),
             replacements: Vec::new(),

@@ -90,6 +90,8 @@ pub(crate) struct Assumption {
     pub claim: EcoString,
     pub basis: AssumptionBasis,
     pub reason: EcoString,
+    /// Whether only `externals` supports it, against the cluster's record.
+    pub is_only_declared: bool,
     /// The file and line of the evidence.
     pub location: Option<(String, u32)>,
 }
@@ -262,6 +264,7 @@ impl Assumption {
         Assumption {
             claim: assumption.claim.clone(),
             basis: evidence.basis,
+            is_only_declared: link::internal::is_only_declared(assumption),
             reason: evidence.reason.clone(),
             location: evidence
                 .location(source_map)

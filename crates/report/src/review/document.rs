@@ -145,6 +145,9 @@ pub struct Item {
     pub entrypoints: Vec<String>,
     /// Causes and consequences.
     pub notes: Vec<String>,
+    /// The indices of the notes which say that a revert is not enough. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recovery_notes: Vec<usize>,
     /// The remedy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub help: Option<String>,

@@ -33,6 +33,7 @@ pub struct Reader<'a> {
 impl Reader<'_> {
     /// Converts an error or a warning of an entrypoint.
     pub fn item(&self, rendered: &RenderedEntrypoint, finding: &Finding) -> Item {
+        let recovery_notes = Vec::from_iter(lint::internal::recovery_notes(finding));
         let mut finding = self.resolve(rendered, finding);
 
         // Notes cite paths of the project, so only the mark of another repository is added.
@@ -73,6 +74,7 @@ impl Reader<'_> {
             objects: object.iter().map(|name| (self.redact)(name)).collect(),
             entrypoints: vec![directory(&rendered.entrypoint)],
             notes: notes.iter().map(format_note).collect(),
+            recovery_notes,
             help: finding.help.as_ref().map(ToString::to_string),
             fix: fixes.collect(),
             fingerprint: fingerprint(&finding, 0),
@@ -147,11 +149,15 @@ fn absorb(first: &mut Item, other: Item) {
     unite(&mut first.components, other.components);
     first.acceptance.absorb(other.acceptance);
 
-    let is_recovery = |note: &String| lint::internal::is_recovery_note(note);
-    if !first.notes.iter().any(is_recovery) {
-        first
-            .notes
-            .extend(other.notes.into_iter().filter(is_recovery));
+    if first.recovery_notes.is_empty() {
+        for note in other
+            .recovery_notes
+            .iter()
+            .filter_map(|at| other.notes.get(*at))
+        {
+            first.recovery_notes.push(first.notes.len());
+            first.notes.push(note.clone());
+        }
     }
     if other.rule != first.rule {
         return;
@@ -215,6 +221,7 @@ impl Item {
             objects: Vec::new(),
             entrypoints: Vec::new(),
             notes: Vec::new(),
+            recovery_notes: Vec::new(),
             help: None,
             fix: Vec::new(),
             fingerprint: String::new(),

@@ -324,7 +324,11 @@ impl Item {
     pub(super) fn footers(&self, is_short: bool) -> Vec<(&'static str, String)> {
         let limit = if is_short { MAX_NOTES } else { usize::MAX };
         let mut footers = Vec::new();
-        for (label, lines) in [("note", &self.notes), ("also", &self.also)] {
+        let lists = [
+            ("note", &self.notes, &self.recovery_notes[..]),
+            ("also", &self.also, &[][..]),
+        ];
+        for (label, lines, essential) in lists {
             let shown = if lines.len() > limit {
                 limit - 1
             } else {
@@ -332,7 +336,7 @@ impl Item {
             };
             let mut hidden = 0;
             for (index, line) in lines.iter().enumerate() {
-                if index < shown || lint::internal::is_recovery_note(line) {
+                if index < shown || essential.contains(&index) {
                     footers.push((label, line.clone()));
                 } else {
                     hidden += 1;

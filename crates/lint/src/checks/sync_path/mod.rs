@@ -16,9 +16,8 @@ mod objects;
 mod permissions;
 mod polling;
 mod quota;
-pub(crate) mod recovery;
+mod recovery;
 
-use ecow::EcoString;
 use model::Object;
 use transition::internal::Sides;
 use yaml::{SourceMap, Span};
@@ -62,7 +61,7 @@ pub(crate) struct Endangered<'a> {
     pub owner: usize,
     pub hazards: Vec<Hazard>,
     /// The notes on the revert and the recovery.
-    pub notes: Vec<EcoString>,
+    pub notes: Vec<recovery::Note>,
 }
 
 /// Returns the objects of the path whose edits may keep later commits from arriving.

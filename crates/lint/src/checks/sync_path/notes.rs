@@ -8,7 +8,8 @@ use transition::internal::Sides;
 use yaml::{Node, SourceMap, Span};
 
 use super::members::{Member, Role, SyncPath};
-use super::recovery;
+use super::recovery::{self, Note};
+use crate::compat::record;
 use crate::rules::ids::{
     BUILD_FAILED, DENIED_CONNECTION, IMMUTABLE_CHANGE, NEEDS_APPROVAL, PRUNE, SYNC_PATH,
 };
@@ -48,10 +49,7 @@ pub fn explain_reverts(
         let notes = match same_cause.map(|index| general.remove(index)) {
             // Restoring this object alone would not be enough.
             _ if deletes_flux && finding.rule == PRUNE => recovery::after_deletion(),
-            Some(edit) => {
-                let details = edit.details.into_iter().map(|detail| detail.message);
-                std::iter::once(edit.message).chain(details).collect()
-            }
+            Some(edit) => into_notes(edit),
             None if finding.rule == IMMUTABLE_CHANGE && finding.severity == Severity::Error => {
                 recovery::after_rejection()
             }
@@ -60,20 +58,45 @@ pub fn explain_reverts(
             None => recovery::notes(member, paths, false),
         };
 
-        for message in notes {
-            if finding.details.iter().all(|known| known.message != message) {
-                finding.details.push(Detail {
-                    message,
-                    span: None,
-                    component: None,
-                });
-            }
+        for note in notes {
+            add_note(finding, note);
         }
     }
 
     // The findings are in the order of their rules.
     let position = findings.partition_point(|it| it.rule < SYNC_PATH);
     findings.splice(position..position, general);
+}
+
+/// Converts the general finding about an edit to notes for another finding.
+fn into_notes(edit: Finding) -> Vec<Note> {
+    let recovery = record::recovery_notes(&edit);
+    let mut notes = vec![Note {
+        text: edit.message,
+        is_recovery: false,
+    }];
+    for (index, detail) in edit.details.into_iter().enumerate() {
+        notes.push(Note {
+            text: detail.message,
+            is_recovery: recovery.contains(&index),
+        });
+    }
+    notes
+}
+
+fn add_note(finding: &mut Finding, note: Note) {
+    if finding.details.iter().any(|it| it.message == note.text) {
+        return;
+    }
+
+    if note.is_recovery {
+        record::mark_next_note_as_recovery(finding);
+    }
+    finding.details.push(Detail {
+        message: note.text,
+        span: None,
+        component: None,
+    });
 }
 
 fn is_new_fault(finding: &Finding) -> bool {

@@ -20,24 +20,47 @@ const QUOTED_FIELDS: [&str; 8] = [
 ];
 
 const NO_ARRIVAL: &str = "a revert would not arrive";
-const RECOVERY: &str = "to recover, push the revert and";
 
-/// Whether a note says that a revert is not enough. A short report must not omit it.
-pub fn is_recovery_note(note: &str) -> bool {
-    note.contains(NO_ARRIVAL) || note.starts_with(RECOVERY)
+/// A note on the revert of a change.
+pub(crate) struct Note {
+    pub text: EcoString,
+    /// Whether it says that a revert is not enough. A short report must not omit it.
+    pub is_recovery: bool,
+}
+
+/// Returns the note for a revert that is as easy as the change.
+fn revertible(text: impl Into<EcoString>) -> Vec<Note> {
+    vec![Note {
+        text: text.into(),
+        is_recovery: false,
+    }]
+}
+
+/// Returns the notes for a revert that needs a manual `step`.
+fn with_recovery(revert: impl Into<EcoString>, step: &str) -> Vec<Note> {
+    let texts = [
+        revert.into(),
+        eco_format!("to recover, push the revert and {step}"),
+    ];
+    texts
+        .map(|text| Note {
+            text,
+            is_recovery: true,
+        })
+        .into()
 }
 
 /// Returns the notes for an edit that the API server refuses.
-pub(super) fn after_rejection() -> Vec<EcoString> {
-    vec!["a revert would arrive, because the cluster keeps the old version of this object".into()]
+pub(super) fn after_rejection() -> Vec<Note> {
+    revertible("a revert would arrive, because the cluster keeps the old version of this object")
 }
 
 /// Returns the notes for the deletion of a member that [is essential](is_essential).
-pub(super) fn after_deletion() -> Vec<EcoString> {
-    vec![
+pub(super) fn after_deletion() -> Vec<Note> {
+    with_recovery(
         eco_format!("{NO_ARRIVAL}, because this change deletes a part of Flux that it needs"),
-        eco_format!("{RECOVERY} bootstrap Flux again, with its credentials and keys"),
-    ]
+        "bootstrap Flux again, with its credentials and keys",
+    )
 }
 
 /// Whether no commit arrives without a member.
@@ -49,10 +72,7 @@ pub(super) fn is_essential(member: Member<'_>) -> bool {
 }
 
 /// Returns the notes for a root that fails to build because its artifact lacks a path.
-pub(super) fn after_exclusion(
-    root: Member<'_>,
-    paths: Sides<&SyncPath<'_>>,
-) -> Option<Vec<EcoString>> {
+pub(super) fn after_exclusion(root: Member<'_>, paths: Sides<&SyncPath<'_>>) -> Option<Vec<Note>> {
     // If the root is edited too, it may be its new path that was always excluded.
     let earlier = paths.base.find(&root.object.identity)?;
     if root.role != Role::Root
@@ -78,23 +98,23 @@ pub(super) fn after_exclusion(
         Exclusion::SparseCheckout => "sparseCheckout",
         Exclusion::SpecIgnore(_) => "ignore",
         Exclusion::IgnoreFile { .. } => {
-            return Some(vec![
-                "a revert would arrive, because each commit brings its own ignore files".into(),
-            ]);
+            return Some(revertible(
+                "a revert would arrive, because each commit brings its own ignore files",
+            ));
         }
         _ => return None,
     };
 
     let source = root.owner.spec.source()?;
-    Some(vec![
+    Some(with_recovery(
         eco_format!("{NO_ARRIVAL}, because the source keeps its `spec.{field}`"),
-        eco_format!(
-            "{RECOVERY} restore that field with `kubectl edit {}/{} -n {}`",
+        &format!(
+            "restore that field with `kubectl edit {}/{} -n {}`",
             word(&source.kind).to_lowercase(),
             word(&source.name),
             word(&source.namespace)
         ),
-    ])
+    ))
 }
 
 /// Returns the notes for a finding about a member. `is_certain` is whether the member fails.
@@ -102,15 +122,17 @@ pub(super) fn notes(
     member: Member<'_>,
     paths: Sides<&SyncPath<'_>>,
     is_certain: bool,
-) -> Vec<EcoString> {
+) -> Vec<Note> {
     if is_applied_by_hand(member, paths) {
-        return vec!["Flux does not apply this manifest, so this change and its revert each need `kubectl apply -f`".into()];
+        return revertible(
+            "Flux does not apply this manifest, so this change and its revert each need `kubectl apply -f`",
+        );
     }
     if paths.head.is_rejected(member.object) {
         return after_rejection();
     }
     if let Some(reason) = reason_for_arrival(member) {
-        return vec![eco_format!("a revert would arrive, because {reason}")];
+        return revertible(eco_format!("a revert would arrive, because {reason}"));
     }
 
     let object = member.object;
@@ -125,10 +147,7 @@ pub(super) fn notes(
     } else {
         "if this stops Flux from fetching or applying, a revert would not arrive"
     };
-    vec![
-        revert.into(),
-        eco_format!("{RECOVERY} {}", remedy(member, paths)),
-    ]
+    with_recovery(revert, &remedy(member, paths))
 }
 
 /// Whether a member is a root or a source that no build includes.

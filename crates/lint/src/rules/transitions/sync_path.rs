@@ -62,6 +62,13 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             None => finding
                 .help("try it on a test cluster, and merge while someone has access to this one"),
         };
-        finding.details(notes).done();
+        for note in notes {
+            finding = if note.is_recovery {
+                finding.recovery_note(note.text)
+            } else {
+                finding.detail(note.text)
+            };
+        }
+        finding.done();
     }
 }

@@ -114,6 +114,8 @@ struct Component {
 struct AssumedResource {
     claim: String,
     basis: String,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_only_declared: bool,
     reason: String,
     location: Option<(String, u32)>,
 }

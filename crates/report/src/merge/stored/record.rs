@@ -249,6 +249,7 @@ fn assumed(assumption: &resolved::Assumption) -> AssumedResource {
     AssumedResource {
         claim: assumption.claim.to_string(),
         basis: assumption.basis.name().into(),
+        is_only_declared: assumption.is_only_declared,
         reason: assumption.reason.to_string(),
         location: assumption.location.clone(),
     }

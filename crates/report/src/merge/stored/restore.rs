@@ -141,6 +141,7 @@ fn assumptions<'a>(all: impl Iterator<Item = &'a AssumedResource>) -> Option<Vec
         Some(Assumption {
             claim: stored.claim.as_str().into(),
             basis: link::internal::assumption_basis(&stored.basis)?,
+            is_only_declared: stored.is_only_declared,
             reason: stored.reason.as_str().into(),
             location: stored.location.clone(),
         })
