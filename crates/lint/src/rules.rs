@@ -336,6 +336,8 @@ pub mod ids {
     pub const OVERRIDDEN_EDIT: &str = transitions::overridden_edit::RULE.id;
     /// The rule for connections that a network policy denies.
     pub const POLICY_GAP: &str = network::policy_gap::RULE.id;
+    /// The rule for deleted objects.
+    pub const PRUNE: &str = transitions::prune::RULE.id;
     /// The rule for a source that cannot be fetched.
     pub const SOURCE_UNAVAILABLE: &str = sources::source_unavailable::RULE.id;
     /// The rule for edits to the path from Git to the cluster.
@@ -349,7 +351,6 @@ pub mod ids {
     pub(crate) const NOT_DECRYPTED: &str = graph::encrypted_without_decryption::RULE.id;
     pub(crate) const PACKAGE_WARNING: &str = graph::package_warning::RULE.id;
     pub(crate) const POD_CANNOT_START: &str = runtime::pod_cannot_start::RULE.id;
-    pub(crate) const PRUNE: &str = transitions::prune::RULE.id;
     pub(crate) const UNDEFINED_VARIABLE: &str = substitution::undefined_variable::RULE.id;
     pub(crate) const UNSUPPORTED_EXPRESSION: &str = substitution::unsupported_expression::RULE.id;
     pub(crate) const UNTRACKED_ADDRESS: &str = runtime::untracked_address::RULE.id;

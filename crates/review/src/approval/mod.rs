@@ -3,6 +3,7 @@
 //! `values` hashes what each finding or gap is about, `words` turns those digests into the words
 //! that a review prints, and this module finds the records that the given words accept.
 
+mod namespaces;
 mod outdated;
 pub(crate) mod syntax;
 mod values;
@@ -146,6 +147,7 @@ impl Approvals {
             }
             offer_word(&transition, &gate.clusters, &mut states);
         }
+        namespaces::share_approvals(&records, &mut states);
 
         // What accepts nothing in one shard may apply to another.
         let mut notices = Vec::new();

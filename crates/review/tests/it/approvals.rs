@@ -367,3 +367,43 @@ fn the_approval_of_an_encrypted_value_ends_with_another_ciphertext() {
     };
     assert_carries_over(&change("BBBB"), &change("CCCC"), strict(), false);
 }
+
+/// Returns a change that deletes the namespace `shop` with its `contents`.
+fn deleted_namespace(contents: &str, others: &str) -> String {
+    let namespace = "---\napiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n";
+    let contents = contents.replace("namespace: default", "namespace: shop");
+    repository(&format!(
+        "{}«{namespace}{contents}{others}|»",
+        config_map("kept", "")
+    ))
+}
+
+const FILLED_AT_RUN_TIME: &str =
+    "---\napiVersion: v1\nkind: Secret\nmetadata: {name: token, namespace: default}\n";
+
+#[test]
+fn accepting_the_data_of_a_namespace_covers_its_deletion() {
+    for (contents, lost) in [
+        (FILLED_AT_RUN_TIME.to_owned(), "Namespace/shop"),
+        (database("16"), "PersistentVolumeClaim/shop/db"),
+    ] {
+        let change = deleted_namespace(&contents, "");
+        for policy in [strict(), automerge()] {
+            let words = words_of(&change, &policy);
+            assert!(
+                words.iter().all(|it| !it.starts_with("FL-D001")),
+                "{words:?}"
+            );
+        }
+        review(&change, accepting(strict(), &[lost.into()])).assert(Verdict::Safe, false);
+    }
+}
+
+#[test]
+fn accepting_a_namespace_covers_no_other_deletion() {
+    let policy = || accepting(strict(), &["Namespace/shop".into()]);
+
+    let elsewhere = review(&deleted_namespace("", FILLED_AT_RUN_TIME), policy());
+    assert_eq!(elsewhere.rules("findings"), ["FL-D001"]);
+    review(&deleted_namespace(&claim("data"), ""), policy()).assert(Verdict::Unsafe, true);
+}

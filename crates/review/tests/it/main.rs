@@ -8,6 +8,7 @@ mod automerge;
 mod commits;
 mod crds;
 mod encryption;
+mod failed_builds;
 mod faults;
 mod fixture;
 mod flux_versions;
