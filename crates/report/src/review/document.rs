@@ -132,8 +132,11 @@ pub struct Item {
     pub severity: Level,
     /// The problem, with names in backticks.
     pub message: String,
-    /// The further problems that the same line causes.
+    /// The further problems that the same line causes, or that have the same `cause`.
     pub also: Vec<String>,
+    /// The missing resource or variable, if the problem is about one. Its form may change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
     /// The line that causes it.
     #[serde(flatten)]
     pub location: Option<Line>,

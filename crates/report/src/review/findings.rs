@@ -34,6 +34,7 @@ impl Reader<'_> {
     /// Converts an error or a warning of an entrypoint.
     pub fn item(&self, rendered: &RenderedEntrypoint, finding: &Finding) -> Item {
         let recovery_notes = Vec::from_iter(lint::internal::recovery_notes(finding));
+        let cause = finding.cause.as_deref().map(self.redact);
         let mut finding = self.resolve(rendered, finding);
 
         // Notes cite paths of the project, so only the mark of another repository is added.
@@ -69,6 +70,7 @@ impl Reader<'_> {
             severity: finding.severity.into(),
             message: finding.message.to_string(),
             also: Vec::new(),
+            cause,
             location,
             components: finding.components.iter().map(ToString::to_string).collect(),
             objects: object.iter().map(|name| (self.redact)(name)).collect(),
@@ -117,7 +119,7 @@ pub(super) fn combine(mut all: Vec<Item>) -> Vec<Item> {
 
     let losses = all.iter().filter(|item| item.loses_data());
     let deletions: BTreeSet<_> = losses.filter_map(Removal::of).collect();
-    let mut all = merge(all, |item| cause(item, &deletions), absorb);
+    let mut all = merge_by_cause(merge(all, |item| cause(item, &deletions), absorb));
 
     let mut seen = BTreeSet::new();
     for item in &mut all {
@@ -126,6 +128,29 @@ pub(super) fn combine(mut all: Vec<Item>) -> Vec<Item> {
         }
     }
     all
+}
+
+/// Merges the findings of a rule that miss the same thing in the same clusters, at whichever lines.
+fn merge_by_cause(all: Vec<Item>) -> Vec<Item> {
+    let key = |(index, item): &(usize, Item)| {
+        let clusters = BTreeSet::from_iter(item.entrypoints.clone());
+        let cause = item.cause.clone().ok_or(*index);
+        (item.rule.clone(), item.severity, clusters, cause)
+    };
+
+    let merged = merge(
+        all.into_iter().enumerate(),
+        key,
+        |(_, first), (_, mut other)| {
+            if let Some(at) = &other.location {
+                other.message = format!("{} [{}:{}]", other.message, at.file, at.line);
+            }
+            let also = std::mem::take(&mut other.also);
+            absorb(first, other);
+            unite(&mut first.also, also);
+        },
+    );
+    merged.into_iter().map(|(_, item)| item).collect()
 }
 
 fn cause(item: &Item, deletions: &BTreeSet<Removal>) -> Cause {
@@ -216,6 +241,7 @@ impl Item {
             severity,
             message,
             also: Vec::new(),
+            cause: None,
             location: None,
             components: Vec::new(),
             objects: Vec::new(),

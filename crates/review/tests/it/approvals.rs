@@ -407,3 +407,26 @@ fn accepting_a_namespace_covers_no_other_deletion() {
     assert_eq!(elsewhere.rules("findings"), ["FL-D001"]);
     review(&deleted_namespace(&claim("data"), ""), policy()).assert(Verdict::Unsafe, true);
 }
+
+#[test]
+fn the_users_of_one_missing_object_are_one_finding() {
+    let user = |name: &str, dependency: &str| {
+        format!(
+            "---\napiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\n\
+             metadata: {{name: {name}, namespace: flux-system}}\n\
+             spec: {{interval: 5m, prune: true, path: ./none, {SOURCE}«|, dependsOn: [{{name: {dependency}}}]»}}\n"
+        )
+    };
+    let users = [
+        user("a", "storage"),
+        user("b", "storage"),
+        user("c", "network"),
+    ]
+    .concat();
+    let change = repository(&users) + "=== none/kustomization.yaml\nresources: []\n";
+
+    let outcome = plain_review(&change);
+    assert_eq!(outcome.rules("findings"), ["FL-G001", "FL-G001"]);
+    outcome.says("[apps/all.yaml:10]");
+    words_of(&change, &Policy::default());
+}

@@ -264,7 +264,7 @@ fn old_flux_is_not_advised_to_use_a_deletion_policy() {
             file("a/all.yaml", &config_map("a")),
             file(".fluxlint.yaml", "fluxVersion: '2.4'\n"),
         ],
-        &["info FL-D001", "warning FL-D003"],
+        &["info FL-D001", "info FL-D003"],
         &["set `prune: false`"],
     );
 }
