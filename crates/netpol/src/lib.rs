@@ -34,7 +34,7 @@ pub use workload::Workload;
 pub mod internal {
     pub use crate::address::{ServiceAddress, service_addresses};
     pub use crate::infer::{Inference, Inferred, Manifest, Origin};
-    pub use crate::policy::{Access, Blocker, POLICY_KINDS, Policies, Selection};
+    pub use crate::policy::{Access, Blocker, Enforcement, POLICY_KINDS, Policies, Selection};
     pub use crate::scope::limit;
     pub use crate::strings::{
         Host, LocalAddress, Scalar, Type, Word, classify, is_host_key, is_variable_name, scalars,

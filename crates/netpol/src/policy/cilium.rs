@@ -1,5 +1,5 @@
-//! The semantics of CiliumNetworkPolicy and CiliumClusterwideNetworkPolicy, in Cilium's default
-//! enforcement mode. The namespace of a cluster-wide policy is empty.
+//! The semantics of CiliumNetworkPolicy and CiliumClusterwideNetworkPolicy.
+//! The namespace of a cluster-wide policy is empty.
 
 use kubeapi::internal::selector::{Label, matches_with};
 use kubeapi::internal::workload::known;
@@ -109,9 +109,33 @@ pub(super) fn rejection(spec: &Node) -> Option<(&'static str, &Node)> {
                 "one rule combines `icmps` and `toPorts`; give each its own rule",
                 rule,
             )),
-            _ => None,
+            _ => items(rule, &["toPorts"])
+                .iter()
+                .find_map(proxied_port_without_tcp)
+                .map(|port| {
+                    (
+                        "set `protocol: TCP` on this port (\"L7 rules can only apply to TCP\")",
+                        port,
+                    )
+                }),
         }
     })
+}
+
+/// Returns a port in an item of `toPorts` that has layer 7 rules and is not TCP. The default
+/// protocol is `ANY`, which only DNS rules may have.
+fn proxied_port_without_tcp(entry: &Node) -> Option<&Node> {
+    let has_rules = |kind: &str| !items(entry, &["rules", kind]).is_empty();
+    if !["http", "kafka", "l7"].into_iter().any(has_rules) {
+        return None;
+    }
+
+    items(entry, &["ports"])
+        .iter()
+        .find(|port| match field(port, "protocol") {
+            Some(protocol) => known(protocol).is_some_and(|it| !it.eq_ignore_ascii_case("TCP")),
+            None => port.is_map(),
+        })
 }
 
 pub(super) fn deny_field(direction: Direction) -> &'static str {

@@ -41,6 +41,17 @@ pub const POLICY_KINDS: [(&str, &str); 12] = [
     ("policy.networking.k8s.io", "ClusterNetworkPolicy"),
 ];
 
+/// The pods for which the network plugin drops what no rule allows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Enforcement {
+    /// Those that a policy selects, as Kubernetes specifies.
+    Selected,
+    /// All pods.
+    Always,
+    /// None: policies are ignored, or only logged.
+    Never,
+}
+
 /// The answer for a connection.
 #[derive(Clone, Debug)]
 pub enum Access {
@@ -57,7 +68,8 @@ pub enum Access {
 pub struct Blocker {
     /// The direction at that end.
     pub direction: Direction,
-    /// The manifests of the policies that isolate it, or of the one with a deny rule.
+    /// The manifests of the policies that isolate it, or of the one with a deny rule. There may be
+    /// none under [`Enforcement::Always`].
     pub policies: Vec<usize>,
     /// The deny rule that matches.
     pub deny_rule: Option<Span>,
@@ -88,6 +100,8 @@ type Services = BTreeMap<(EcoString, EcoString), Node>;
 /// The policies of a cluster.
 pub struct Policies {
     all: Vec<Policy>,
+    /// The mode of the network plugin.
+    pub enforcement: Enforcement,
     /// Whether there are Cilium policies, and so Cilium also enforces the NetworkPolicies.
     has_cilium: bool,
     /// The manifests that Cilium ignores as a whole, each with the cause and the part at fault.
@@ -162,6 +176,7 @@ impl Policies {
 
         let mut policies = Policies {
             all: Vec::new(),
+            enforcement: Enforcement::Selected,
             has_cilium: manifests.iter().any(|it| it.group == "cilium.io"),
             rejected: Vec::new(),
             namespaces: Namespaces::new(of_kind("Namespace").map(|it| it.node)),
@@ -177,6 +192,14 @@ impl Policies {
         }
         policies.selecting = policies.index(network);
         policies
+    }
+
+    /// Sets the mode of the network plugin.
+    pub fn enforced(self, enforcement: Enforcement) -> Self {
+        Policies {
+            enforcement,
+            ..self
+        }
     }
 
     fn add(&mut self, manifest: usize, object: Resource<'_>) {
@@ -287,6 +310,10 @@ impl Policies {
 
     /// Evaluates a connection. It is denied only if each of its ports is.
     pub fn access(&self, network: &Network, flow: &Flow) -> Access {
+        if self.enforcement == Enforcement::Never {
+            return Access::Allowed;
+        }
+
         let cluster = self.cluster(network);
         // Plugins differ for the host network.
         if [&flow.from, &flow.to]
@@ -356,7 +383,8 @@ impl Policies {
                 .clone()
                 .any(|(it, _)| cilium::inspects_dns(&it.spec));
 
-        let (mut allowed, mut isolated, mut may_be_denied) = (Some(false), Some(false), false);
+        let (mut allowed, mut may_be_denied) = (Some(false), false);
+        let mut isolated = Some(self.enforcement == Enforcement::Always);
         let mut isolating = Vec::new();
         for (policy, selects) in policies {
             let context = cilium::Context {

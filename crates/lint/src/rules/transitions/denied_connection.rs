@@ -4,7 +4,7 @@ use ecow::eco_format;
 use link::Deployed;
 use link::internal::ClusterTraffic;
 use netpol::Direction;
-use netpol::internal::{Access, Blocker, End, Flow, Purpose};
+use netpol::internal::{Access, Blocker, End, Enforcement, Flow, Purpose};
 use rustc_hash::FxHashSet;
 use yaml::internal::{Edit, Operation};
 use yaml::{Node, Span, Step};
@@ -45,7 +45,7 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             };
             let before = cluster.before(flow);
             if basis.is_reported(before) {
-                report_denied(change, head, flow, blockers, before, sink);
+                report_denied(change, cluster, flow, blockers, before, sink);
             }
         }
     }
@@ -136,7 +136,7 @@ fn denying_span(policy: Deployed<'_>, blocker: &Blocker) -> Span {
 
 fn report_denied(
     change: &ChangeSet<'_>,
-    head: &ClusterTraffic<'_>,
+    Connections { base, head, .. }: &Connections<'_>,
     flow: &Flow,
     blockers: &[Blocker],
     before: Before,
@@ -161,8 +161,17 @@ fn report_denied(
         .key(ports)
         .at(flow.reason.span);
 
+    if base.policies.enforcement == Enforcement::Never {
+        finding = finding.detail("the network plugin starts to enforce policies with this change");
+    }
+
     for blocker in blockers {
         let Some(policy) = culprit(change, head, blocker) else {
+            let note = eco_format!(
+                "the network plugin is set to deny by default, and no policy allows this {}",
+                blocker.direction.field()
+            );
+            finding = suggest_rule(finding.detail(note), head, flow, blocker);
             continue;
         };
         let span = denying_span(policy, blocker);
