@@ -12,6 +12,7 @@ use yaml::SourceMap;
 
 use crate::budget::Budget;
 use crate::controllers::Controller;
+use crate::dialects::Dialect;
 use crate::expression::{Scope, applies};
 use crate::families::{ExternalKinds, Family};
 use crate::format::{
@@ -49,6 +50,7 @@ pub(crate) struct Layer {
     pub adds_keys: Vec<String>,
     pub controllers: Vec<Controller>,
     pub programs: Vec<Program>,
+    pub dialects: Vec<Dialect>,
     pub families: Vec<Family>,
     pub external_kinds: Vec<ExternalKinds>,
     pub runtime: Tables,
@@ -73,6 +75,7 @@ impl FromIterator<File> for Layer {
                 .controllers
                 .extend(file.controllers.into_iter().map(|it| it.value));
             layer.programs.extend(file.programs);
+            layer.dialects.extend(file.dialects);
             layer.families.extend(file.families);
             layer.external_kinds.extend(file.external_kinds);
             layer.runtime.append(file.runtime);
@@ -151,6 +154,7 @@ impl Catalog {
 
         check_feature_names(&parsed)?;
         check_validations(&parsed)?;
+        check_dialect_names(&parsed)?;
         Ok(BUILT_IN.with(Layer {
             budget,
             review,
@@ -312,6 +316,29 @@ fn check_validations(files: &[File]) -> Result<(), Error> {
     entries
         .flat_map(|entry| &entry.validation)
         .try_for_each(|validation| validation.check(|name| known.contains(name)))
+}
+
+/// Rejects the name of a dialect that no file describes.
+fn check_dialect_names(files: &[File]) -> Result<(), Error> {
+    let own = files.iter().flat_map(|file| &file.dialects);
+    let known: FxHashSet<&String> = own.chain(BUILT_IN.dialects()).map(|it| &it.name).collect();
+
+    for entry in files.iter().flat_map(|file| &file.kinds) {
+        let of_templates = entry.go_templates.iter().flat_map(|it| it.dialects.iter());
+        let mut names = entry
+            .selects
+            .iter()
+            .flat_map(|it| &it.dialect)
+            .chain(of_templates);
+        if let Some(name) = names.find(|name| !known.contains(name)) {
+            let error = Error {
+                span: Some(entry.span),
+                ..Error::new(format!("unknown dialect `{name}`"))
+            };
+            return Err(error.with_help("add it to the section `dialects`"));
+        }
+    }
+    Ok(())
 }
 
 fn size(node: &yaml::Node) -> usize {

@@ -11,7 +11,9 @@ use crate::catalog::Catalog;
 use crate::expression::{Expression, Scope, Use};
 use crate::features::Feature;
 use crate::format::{Group, KindName};
+use crate::options::NamedOption;
 use crate::refusals::Refusal;
+use crate::reloads::Reloads;
 
 /// A controller, its features, and what its releases require of one API group.
 #[derive(Debug, Deserialize)]
@@ -35,6 +37,13 @@ pub struct Controller {
     /// The subcommands with which its image runs another program.
     #[serde(default)]
     pub other_commands: Many<String>,
+    /// The flags whose values accumulate if they are repeated.
+    #[serde(default)]
+    pub list_flags: Many<String>,
+    #[serde(default)]
+    pub(crate) options: BTreeMap<String, NamedOption>,
+    /// The conditions under which it restarts workloads.
+    pub reloads: Option<Reloads>,
     /// What it does only with certain settings.
     #[serde(default)]
     pub features: Vec<Feature>,
@@ -182,6 +191,13 @@ impl Controller {
         self.charts.iter().any(|chart| chart == name)
     }
 
+    /// Whether the name of something that is not rendered contains that of one of its charts.
+    pub fn is_suggested_by(&self, name: &str) -> bool {
+        self.charts
+            .iter()
+            .any(|chart| name.contains(chart.as_str()))
+    }
+
     /// Returns the APIs that a release uses. `object` is its workload or HelmRelease, and
     /// `settings` is `self` in conditions.
     pub fn apis(&self, release: &Release, object: &Node, settings: &Node) -> Vec<RequiredApi<'_>> {
@@ -229,6 +245,7 @@ impl Controller {
             .map(|it| (it, Use::Condition))
             .chain(lists.map(|it| (it, Use::Keys)))
             .chain(self.refuses.iter().map(|it| (&it.when, Use::Failure)))
+            .chain(self.reloads.iter().flat_map(Reloads::expressions))
             .chain(self.serves.iter().map(|it| (it, Use::Failure)))
             .collect()
     }

@@ -17,6 +17,8 @@ use crate::types::Resource;
 pub enum Syntax {
     /// A JSON document.
     Json,
+    /// A JSON document that may have comments and trailing commas.
+    Jsonc,
     /// YAML documents.
     Yaml,
     /// A TOML document.
@@ -24,6 +26,12 @@ pub enum Syntax {
     /// A Prometheus query.
     #[serde(rename = "promql")]
     PromQl,
+    /// A VictoriaMetrics query.
+    #[serde(rename = "metricsql")]
+    MetricsQl,
+    /// A Loki query.
+    #[serde(rename = "logql")]
+    LogQl,
     /// A cron schedule that starts with the minute.
     Schedule,
     /// A cron schedule that starts with the second.
@@ -40,6 +48,13 @@ pub enum Syntax {
     HostPort,
     /// A range of IP addresses.
     Cidr,
+}
+
+impl Syntax {
+    /// Whether it is the language of alerting rules, whose reader chooses the dialect.
+    pub fn is_query(self) -> bool {
+        matches!(self, Syntax::PromQl | Syntax::MetricsQl | Syntax::LogQl)
+    }
 }
 
 /// An item of an entry's `strings`.
@@ -61,11 +76,25 @@ pub struct GoTemplate {
     /// The predefined variables, without `$`.
     #[serde(default)]
     pub variables: Many<String>,
+    /// The dialects of which one must accept it, if Git shows no reader of the object.
+    #[serde(default)]
+    pub dialects: Many<String>,
     /// The paths of its data, such as `.A.B`. Without any, the data is unknown.
     #[serde(default)]
     pub data: Many<String>,
     /// The symptom of a broken template in a cluster.
     pub effect: String,
+}
+
+impl GoTemplate {
+    /// Returns actions that declare the predefined variables, because the parser rejects undeclared ones.
+    pub fn declarations(&self) -> String {
+        let names = self
+            .variables
+            .iter()
+            .map(|name| name.trim_start_matches('$'));
+        names.map(|name| format!("{{{{${name} := 0}}}}")).collect()
+    }
 }
 
 impl Catalog {
@@ -104,11 +133,15 @@ impl Catalog {
         found
     }
 
-    /// Returns the strings of an object that have a syntax, each with the key of its field.
-    pub fn typed_strings<'a>(&self, object: Resource<'a>) -> Vec<(Syntax, EcoString, &'a Node)> {
+    /// Returns the strings of an object that have a wanted syntax, each with the key of its field.
+    pub fn typed_strings<'a>(
+        &self,
+        object: Resource<'a>,
+        is_wanted: impl Fn(Syntax) -> bool,
+    ) -> Vec<(Syntax, EcoString, &'a Node)> {
         let mut found = Vec::new();
         for entry in self.entries(object, false, |entry| !entry.strings.is_empty()) {
-            for rule in &entry.strings {
+            for rule in entry.strings.iter().filter(|rule| is_wanted(rule.syntax)) {
                 for Value { key, node } in select(&rule.field, object) {
                     let scope = Scope {
                         current: node,

@@ -83,6 +83,12 @@ impl Controller {
 }
 
 impl Feature {
+    /// Whether its `when` certainly holds for an installation.
+    pub fn is_certain(&self, release: Option<&Release>, object: &Node, settings: &Node) -> bool {
+        let holds = |when: &Expression| when.holds(scope(object, settings)) == Some(true);
+        self.describes(release) && self.when.as_ref().is_some_and(holds)
+    }
+
     fn describes(&self, release: Option<&Release>) -> bool {
         match (&self.versions, release) {
             (None, _) => true,
@@ -125,7 +131,7 @@ impl Feature {
 }
 
 /// Returns the value at a path, whose keys match in any case, or the unknown value that hides it.
-fn setting<'a, 'b>(
+pub(crate) fn setting<'a, 'b>(
     mut node: &'a Node,
     path: impl IntoIterator<Item = &'b str>,
 ) -> Option<&'a Node> {

@@ -13,6 +13,7 @@ use serde::de::{self, Deserializer, MapAccess, Visitor};
 use crate::budget::Budget;
 use crate::controllers::Controller;
 use crate::data_loss::DestructiveValue;
+use crate::dialects::Dialect;
 use crate::embedded::{GoTemplate, TypedString};
 use crate::expression::{Expression, Use};
 use crate::families::{ExternalKinds, Family};
@@ -20,6 +21,7 @@ use crate::obstacles::{Failure, Omission};
 use crate::operands::Pods;
 use crate::path::{Path, Template};
 use crate::programs::Program;
+use crate::reloads::ReadOnce;
 use crate::runtime::tables::Tables;
 use crate::selectors::SelectorRule;
 use crate::types::GroupKind;
@@ -51,6 +53,8 @@ pub(crate) struct File {
     pub controllers: Vec<Spanned<Controller>>,
     #[serde(default)]
     pub programs: Vec<Program>,
+    #[serde(default)]
+    pub dialects: Vec<Dialect>,
     #[serde(default)]
     pub families: Vec<Family>,
     #[serde(default)]
@@ -110,6 +114,7 @@ pub(crate) struct Entry {
     pub owns_created: bool,
     #[serde(default)]
     pub exclusive: Many<Kind>,
+    pub reads_once: Option<ReadOnce>,
     pub generates: Option<Expression>,
     #[serde(default)]
     pub finalizer: bool,
@@ -475,6 +480,7 @@ impl Entry {
                 rule.among
                     .iter()
                     .chain(&rule.matches)
+                    .chain(rule.rejects.iter().map(|it| &it.when))
                     .map(|it| (it, Use::Failure)),
             );
         }

@@ -14,6 +14,7 @@ mod conventions;
 mod copies;
 mod creation;
 mod data_loss;
+mod dialects;
 mod embedded;
 mod expression;
 mod families;
@@ -27,6 +28,7 @@ mod links;
 mod lookup;
 mod obstacles;
 mod operands;
+mod options;
 mod path;
 mod persistence;
 mod platform;
@@ -35,6 +37,7 @@ mod preexisting;
 mod programs;
 mod references;
 mod refusals;
+mod reloads;
 pub mod runtime;
 mod selectors;
 mod stored;
@@ -67,6 +70,7 @@ pub mod internal {
     pub use crate::catalog::{Catalog, FILES};
     pub use crate::controllers::{Controller, Demand, Release, RequiredApi};
     pub use crate::data_loss::Destruction;
+    pub use crate::dialects::{Dialect, Lack};
     pub use crate::embedded::{GoTemplate, Syntax};
     pub use crate::expression::Undecided;
     pub use crate::families::{ControllerSetting, Family, PolicyDefaults};
@@ -82,7 +86,8 @@ pub mod internal {
         Compatibility, DataDirectory, ProgramChange, ProgramImage, VersionConflict,
     };
     pub use crate::refusals::Refusal;
-    pub use crate::selectors::Selector;
+    pub use crate::reloads::{ReadOnce, ReloadEvent, Reloads, Skip};
+    pub use crate::selectors::{Selector, applied_label};
     pub use crate::stored::{Stored, stored_values};
     pub use crate::validation::{Condition, Objection, Validation};
     pub use crate::versions::{

@@ -1,7 +1,7 @@
 //! Selectors between kinds, such as that of a Prometheus for its rules.
 
 use config::internal::Many;
-use kubeapi::internal::selector::{Label, matches_with};
+use kubeapi::internal::selector::{Label, NAMESPACE_NAME, matches_with};
 use serde::Deserialize;
 use yaml::Node;
 
@@ -15,7 +15,7 @@ use crate::types::{GroupKind, Resource};
 
 /// An item of an entry's `selects`.
 #[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
 pub(crate) struct SelectorRule {
     kind: Many<Kind>,
     #[serde(default)]
@@ -24,12 +24,24 @@ pub(crate) struct SelectorRule {
     labels: Option<String>,
     namespaces: Option<String>,
     pub among: Option<Expression>,
+    among_namespaces: Option<String>,
     pub matches: Option<Expression>,
+    #[serde(default)]
+    pub rejects: Vec<Rejection>,
+    pub dialect: Option<String>,
     #[serde(default)]
     required: bool,
     #[serde(default)]
     wildcard: bool,
     effect: Option<String>,
+}
+
+/// A condition under which a selector leaves an object out.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Rejection {
+    pub when: Expression,
+    effect: String,
 }
 
 /// One selector of an object.
@@ -88,6 +100,16 @@ impl<'a> Selector<'a> {
         self.rule.among.is_some()
     }
 
+    /// Returns the name of the dialect in which its owner reads what it selects.
+    pub fn dialect(&self) -> Option<&'a str> {
+        self.rule.dialect.as_deref()
+    }
+
+    /// Whether the catalog describes its label selector. If not, it may select less than it seems to.
+    pub fn tests_labels(&self) -> bool {
+        self.rule.labels.is_some()
+    }
+
     /// Returns the symptom in a cluster.
     pub fn effect(&self) -> Option<&'a str> {
         self.rule.effect.as_deref()
@@ -117,40 +139,69 @@ impl<'a> Selector<'a> {
         ) != Some(false)
     }
 
-    /// Whether it is responsible for an object of one of its kinds.
-    pub fn concerns(&self, target: Resource<'_>) -> bool {
+    /// Whether it is responsible for an object of one of its kinds. `namespace` is the manifest of
+    /// that object's Namespace.
+    pub fn concerns(&self, target: Resource<'_>, namespace: Option<&Node>) -> bool {
+        let selector = self
+            .rule
+            .among_namespaces
+            .as_deref()
+            .and_then(|it| self.field(it));
         self.may_hold(&self.rule.among, target.node)
+            && selector.is_none_or(|it| may_match_namespace(it, target.namespace, namespace))
+    }
+
+    /// Returns the effect of the first item of `rejects` that certainly applies to an object.
+    pub fn rejection(&self, target: Resource<'_>) -> Option<&'a str> {
+        let scope = Scope {
+            target: Some(target.node),
+            ..self.scope
+        };
+        let mut rejections = self.rule.rejects.iter();
+        Some(
+            &rejections
+                .find(|it| it.when.holds(scope) == Some(true))?
+                .effect,
+        )
     }
 
     /// Whether it may select an object. `namespace` is the manifest of that object's Namespace.
     pub fn may_select(&self, target: Resource<'_>, namespace: Option<&Node>) -> bool {
-        // Flux and Helm add labels of their own.
-        let label = |object, key: &str| match Label::find(get(object, "metadata.labels"), key) {
-            Label::Absent if key.contains(".fluxcd.io/") || key.ends_with("/managed-by") => {
-                Label::Possible
-            }
-            label => label,
-        };
+        let labels = get(target.node, "metadata.labels");
         let has_labels = self.rule.labels.as_deref().is_none_or(|path| {
             self.field(path)
-                .is_some_and(|it| matches_with(it, |key| label(target.node, key)) != Some(false))
+                .is_some_and(|it| matches_with(it, |key| applied_label(labels, key)) != Some(false))
         });
 
         let is_in_scope = match self.rule.namespaces.as_deref() {
             Some(ANY) => true,
             path => match path.and_then(|it| self.field(it)) {
                 None => target.namespace == self.scope.namespace,
-                Some(selector) => {
-                    Some(false)
-                        != matches_with(selector, |key| match key {
-                            kubeapi::internal::selector::NAMESPACE_NAME => {
-                                Label::Value(target.namespace)
-                            }
-                            _ => namespace.map_or(Label::Possible, |it| label(it, key)),
-                        })
-                }
+                Some(selector) => may_match_namespace(selector, target.namespace, namespace),
             },
         };
-        has_labels && is_in_scope && self.may_hold(&self.rule.matches, target.node)
+        has_labels
+            && is_in_scope
+            && self.may_hold(&self.rule.matches, target.node)
+            && self.rejection(target).is_none()
     }
+}
+
+/// Looks up a label of an object in the cluster, to which Flux and Helm add labels of their own.
+pub fn applied_label<'a>(labels: Option<&'a Node>, key: &str) -> Label<'a> {
+    match Label::find(labels, key) {
+        Label::Absent if key.contains(".fluxcd.io/") || key.ends_with("/managed-by") => {
+            Label::Possible
+        }
+        label => label,
+    }
+}
+
+fn may_match_namespace(selector: &Node, name: &str, manifest: Option<&Node>) -> bool {
+    let matches = matches_with(selector, |key| match manifest {
+        _ if key == NAMESPACE_NAME => Label::Value(name),
+        Some(manifest) => applied_label(get(manifest, "metadata.labels"), key),
+        None => Label::Possible,
+    });
+    matches != Some(false)
 }

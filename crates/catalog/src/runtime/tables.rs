@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use crate::catalog::Catalog;
 use crate::format::Kind;
+use crate::preexisting::matches_pattern;
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase", deny_unknown_fields)]
@@ -31,6 +32,7 @@ pub(crate) struct Tables {
     pub metadata_templates: Many<String>,
     pub copy_to_all: Many<String>,
     pub copy_to_listed: Many<String>,
+    pub schedulers: Many<String>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -93,10 +95,17 @@ impl Tables {
         self.metadata_templates.0.extend(other.metadata_templates.0);
         self.copy_to_all.0.extend(other.copy_to_all.0);
         self.copy_to_listed.0.extend(other.copy_to_listed.0);
+        self.schedulers.0.extend(other.schedulers.0);
     }
 }
 
 impl Catalog {
+    /// Whether a scheduler runs in the control plane of some platform, and so has no manifest.
+    pub fn is_hosted_scheduler(&self, name: &str) -> bool {
+        self.table(|it| &it.schedulers)
+            .any(|pattern| matches_pattern(pattern, name))
+    }
+
     /// Iterates over the items that all files have in one table.
     pub(crate) fn table<'a, T: 'a>(
         &'a self,

@@ -36,10 +36,12 @@ impl<T: std::fmt::Display> From<T> for Malformed {
 /// Completes "is not …".
 pub(crate) fn name(syntax: Syntax) -> &'static str {
     match syntax {
-        Syntax::Json => "valid JSON",
+        Syntax::Json | Syntax::Jsonc => "valid JSON",
         Syntax::Yaml => "valid YAML",
         Syntax::Toml => "valid TOML",
         Syntax::PromQl => "valid PromQL",
+        Syntax::MetricsQl => "valid MetricsQL",
+        Syntax::LogQl => "valid LogQL",
         Syntax::Schedule => "a valid schedule",
         Syntax::ScheduleWithSeconds => "a valid schedule that starts with seconds",
         Syntax::Regex => "a valid regular expression",
@@ -70,6 +72,7 @@ pub(crate) fn parse(syntax: Syntax, text: &str) -> Result<(), Malformed> {
             }),
         _ if text.len() > MAX_EXPRESSION => Ok(()),
         Syntax::PromQl => promql(text),
+        Syntax::Jsonc | Syntax::MetricsQl | Syntax::LogQl => Ok(()),
         Syntax::Schedule => Ok(apiserver::internal::check_schedule(text, false)?),
         Syntax::ScheduleWithSeconds => Ok(apiserver::internal::check_schedule(text, true)?),
         Syntax::Regex => Ok(gostd::regexp::Regexp::new(text).map(drop)?),

@@ -27,7 +27,7 @@ pub(crate) fn syntax(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
 
         // The parser of a catalogued field reports the same.
         let typed = link::internal::catalog(change.head)
-            .typed_strings(link::internal::resource(added.object.object));
+            .typed_strings(link::internal::resource(added.object.object), |_| true);
         let is_parsed = added_strings::text(&added.scalar) == added.word.text
             && typed
                 .iter()

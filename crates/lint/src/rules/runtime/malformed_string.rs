@@ -85,7 +85,7 @@ fn derive(linked: &Linked<'_>, object: Deployed<'_>, facts: &mut Facts) {
         return;
     }
 
-    let typed = internal::catalog(linked).typed_strings(resource(object.object));
+    let typed = internal::catalog(linked).typed_strings(resource(object.object), |_| true);
     let mut typed = FxHashMap::from_iter(
         typed
             .into_iter()

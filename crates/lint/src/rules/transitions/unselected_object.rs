@@ -208,7 +208,8 @@ impl<'a> Selectors<'a> {
 
     /// Whether a selector may select an object, or `None` if it is not responsible for it.
     fn test(&self, Owned { owner, selector }: &Owned<'_>, target: Deployed<'_>) -> Option<bool> {
-        if owner.cluster() != target.cluster() || !selector.concerns(resource(target.object)) {
+        if owner.cluster() != target.cluster() || !selector.concerns(resource(target.object), None)
+        {
             return None;
         }
         let namespace = self.namespace_of(target).map(|manifest| &*manifest.node);
