@@ -66,3 +66,14 @@ controllers:
       - versions: ">=1.20"
         requires: {v1: [BackendTLSPolicy, GatewayClass, Gateway, GRPCRoute, HTTPRoute, ReferenceGrant, TLSRoute]}
         effect: *disabled
+  # Documentation/security/policy/intro.rst and policy-creation.rst
+  - name: Cilium agent
+    images: [cilium/cilium, mirrored-cilium-cilium]
+    charts: cilium
+    configMap: cilium-config
+    options:
+      mode: {from: [flags.enable-policy, config.enable-policy, values.extraConfig.enable-policy, values.policyEnforcementMode]}
+      audit: {from: [flags.policy-audit-mode, config.policy-audit-mode, values.extraConfig.policy-audit-mode, values.policyAuditMode]}
+    features:
+      - {name: network/default-deny, when: self.options.mode.lowerAscii() == 'always', help: "set `policyEnforcementMode: always`"}
+      - {name: network/allow-all, when: self.options.mode.lowerAscii() == 'never' || self.options.audit == 'true', help: "set `policyAuditMode: true`"}

@@ -93,6 +93,19 @@ kinds:
       [object.spec.?externalSecretSpec.orValue(object.spec)].exists(spec,
         !(spec.target.creationPolicy in ['Orphan', 'Owner']) || spec.refreshPolicy == 'CreatedOnce' || string(spec.refreshInterval).matches('^[0hms]+$'))
     writes: "*"
+  # `shouldRefresh` in externalsecret_controller.go. In some releases before v1, an edit overrides an interval of 0.
+  - group: external-secrets.io
+    kind: ExternalSecret
+    when: object.spec.refreshPolicy == 'CreatedOnce'
+    readsOnce:
+      fields: &contents [spec.target.template.data, spec.target.template.templateFrom, spec.data, spec.dataFrom]
+      because: its `refreshPolicy` is `CreatedOnce`
+      help: &refresh "set `refreshPolicy: OnChange`, or delete the Secret after the merge; either renews generated values too"
+  - group: external-secrets.io
+    kind: ExternalSecret
+    when: object.apiVersion.endsWith('/v1') && string(object.spec.refreshInterval).matches('^[0hms]+$')
+    unless: object.spec.refreshPolicy != 'Periodic'
+    readsOnce: {fields: *contents, because: its `refreshInterval` is 0, help: *refresh}
   - {group: external-secrets.io, kind: ExternalSecret, when: object.spec.target.creationPolicy == 'Orphan', leavesCreated: true}
 
   # Without a namespace, a ClusterSecretStore reads from that of each ExternalSecret.

@@ -3,11 +3,11 @@
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
-use link::internal::resource;
+use link::internal::{ChangedConfig, Reload, Reloaders, resource};
 use model::{Object, ObjectId};
 use rustc_hash::FxHashMap;
 use transition::internal::{
-    Reloaders, has_random_template, is_applied, is_recreated, regenerated, replaces_pods, rolls_out,
+    has_random_template, is_applied, is_recreated, regenerated, replaces_pods, rolls_out,
 };
 use transition::{Fate, Pair};
 
@@ -33,7 +33,7 @@ impl<'a> Changes<'a> {
             self.changed_configs(),
             self.restarts_in_between(),
         );
-        let reloaders = LazyCell::new(|| Reloaders::new(head));
+        let reloaders = LazyCell::new(|| Reloaders::new(head, &self.compared.transition.catalog));
         let mut restarts = BTreeMap::new();
         for pair in &self.compared.transition.paired {
             let Some((owner, object)) = head
@@ -50,17 +50,26 @@ impl<'a> Changes<'a> {
             let reload = || {
                 let near = configs
                     .get(&[&*owner.cluster, &object.identity.namespace])
-                    .filter(|_| reloaders.serve(owner) && rolls_out(&object.node))?;
+                    .filter(|_| rolls_out(&object.node))?;
                 let pod = self
                     .compared
                     .transition
                     .catalog
                     .pods(resource(object))
                     .pop()?;
-                let ([kind, name], _) = near.iter().find(|([kind, name], config)| {
-                    reloaders.watch((owner, object, &pod), [kind, name], config)
-                })?;
-                Some(format!("Reloader reacts to {kind} `{name}`"))
+                near.iter().find_map(|([kind, name], manifest)| {
+                    let config = ChangedConfig {
+                        kind,
+                        name,
+                        manifest,
+                    };
+                    match reloaders.react(&owner.cluster, object, &pod, config)? {
+                        Reload::Restarts(controller) => {
+                            Some(format!("{controller} reacts to {kind} `{name}`"))
+                        }
+                        _ => None,
+                    }
+                })
             };
 
             let own_reason = self.own_reason(pair).map(String::from);
@@ -205,7 +214,9 @@ impl<'a> Changes<'a> {
             .flatten()
             .filter_map(|it| it.old.as_ref().zip(it.new.as_ref()));
         let edited = edits.filter(|(old, new)| {
-            VALUES.iter().any(|path| differs(old, new, path)) && self.reaches_cluster(new)
+            VALUES.iter().any(|path| differs(old, new, path))
+                && self.reaches_cluster(new)
+                && transition.catalog.read_once(resource(new.object)).is_none()
         });
 
         let random = transition.paired.iter().map(|it| it.head).filter(|id| {

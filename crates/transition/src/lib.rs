@@ -43,7 +43,7 @@ pub mod internal {
         may_recreate, release_name, removed_by_operator, renames_only_chart, unapplied_mark,
     };
     pub use crate::remediation::Remediation;
-    pub use crate::restart::{Reloaders, has_random_template, replaces_pods, rolls_out};
+    pub use crate::restart::{has_random_template, replaces_pods, rolls_out};
     pub use crate::risk::{Risk, data_at_risk, data_at_risk_with_failures};
     pub use crate::sides::Sides;
     pub use crate::types::{Doubt, InactiveDeletion};

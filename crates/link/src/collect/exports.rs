@@ -66,6 +66,23 @@ pub struct Exports {
 }
 
 impl Exports {
+    fn manifest<'a>(
+        &self,
+        world: &'a RenderedEntrypoint,
+        cluster: &str,
+        [group, kind, namespace, name]: [&str; 4],
+    ) -> Option<&'a yaml::Node> {
+        let item = ResourceRef::Object {
+            group: group.into(),
+            kind: kind.into(),
+            namespace: namespace.into(),
+            name: name.into(),
+        };
+        let exports = self.producers(&ClusterResourceRef::new(cluster, item));
+        let export = exports.iter().find(|it| it.how == ProducedBy::Manifest)?;
+        Some(&world.object(export.id()?)?.node)
+    }
+
     /// Collects the exports of all components in `ranked` order.
     pub(crate) fn of(
         world: &RenderedEntrypoint,
@@ -93,7 +110,7 @@ impl Exports {
                 let search = Search {
                     world,
                     catalog: &exports.catalog,
-                    producers: &|resource| exports.producers(resource),
+                    manifest: &|cluster, key| exports.manifest(world, cluster, key),
                 };
                 exports.installations = search.run(
                     ranked,

@@ -10,7 +10,6 @@ use model::{Component, Container, HelmReleaseSpec, Object, RenderedEntrypoint, S
 use yaml::{Node, Span};
 
 use crate::collect::settings;
-use crate::types::{ClusterResourceRef, Export, ProducedBy, ResourceRef};
 
 /// A container or unrendered release that runs a controller.
 #[derive(Clone, Debug)]
@@ -48,11 +47,14 @@ fn image(container: Container<'_>) -> Option<(&str, &str, Span)> {
     Some((parts.repository, parts.tag.unwrap_or_default(), node.span))
 }
 
-/// The inputs of the search. `producers` must know all manifests.
+/// Looks up a manifest by its cluster, and its group, kind, namespace and name.
+type FindManifest<'a> = &'a dyn Fn(&str, [&str; 4]) -> Option<&'a Node>;
+
+/// The inputs of the search.
 pub(crate) struct Search<'a> {
     pub world: &'a RenderedEntrypoint,
     pub catalog: &'a Catalog,
-    pub producers: &'a dyn Fn(&ClusterResourceRef) -> Vec<&'a Export>,
+    pub manifest: FindManifest<'a>,
 }
 
 impl<'a> Search<'a> {
@@ -84,22 +86,6 @@ impl<'a> Search<'a> {
         self.catalog.controllers().enumerate()
     }
 
-    fn manifest(
-        &self,
-        cluster: &str,
-        [group, kind, namespace, name]: [&str; 4],
-    ) -> Option<&'a Node> {
-        let item = ResourceRef::Object {
-            group: group.into(),
-            kind: kind.into(),
-            namespace: namespace.into(),
-            name: name.into(),
-        };
-        let exports = (self.producers)(&ClusterResourceRef::new(cluster, item));
-        let export = exports.iter().find(|it| it.how == ProducedBy::Manifest)?;
-        Some(&self.world.object(export.id()?)?.node)
-    }
-
     fn in_container(
         &self,
         at: usize,
@@ -114,7 +100,7 @@ impl<'a> Search<'a> {
         let (component, namespace) = (&self.world.components[at], &object.identity.namespace);
         let no_data = Node::null();
         let config_maps = |name: &str| {
-            let found = self.manifest(&component.cluster, ["", "ConfigMap", namespace, name])?;
+            let found = (self.manifest)(&component.cluster, ["", "ConfigMap", namespace, name])?;
             found
                 .get("data")
                 .or(found.get("binaryData").is_none().then_some(&no_data))
@@ -186,7 +172,7 @@ impl<'a> Search<'a> {
     fn has_unknown_values(&self, release: &Component) -> bool {
         let is_readable = |entry: &Node| {
             let (kind, name) = (entry.str_at(&["kind"])?, entry.str_at(&["name"])?);
-            let source = self.manifest(&release.home, ["", kind, &release.key.namespace, name])?;
+            let source = (self.manifest)(&release.home, ["", kind, &release.key.namespace, name])?;
             let key = entry.str_at(&["valuesKey"]).unwrap_or("values.yaml");
             let text = model::internal::secret_value(source, key)?;
             Some(!yaml::unknown::is_marker(text.trim()) && !text.starts_with("ENC["))
@@ -206,7 +192,7 @@ impl<'a> Search<'a> {
         let source = spec.source.as_ref()?;
         let manifest = || {
             let key = [SOURCE_GROUP, &source.kind, &source.namespace, &source.name];
-            self.manifest(&release.home, key)?.get("spec")
+            (self.manifest)(&release.home, key)?.get("spec")
         };
         match source.kind.as_str() {
             "HelmRepository" => {

@@ -18,7 +18,7 @@ pub(crate) fn of_container(
     namespace: &str,
     config_maps: ConfigMaps<'_, '_>,
 ) -> Node {
-    let flags = flags(&Vec::from_iter(arguments(container)));
+    let flags = flags(controller, &Vec::from_iter(arguments(container)));
     let config = match &controller.config_map_flag {
         Some(flag) => named_config(container, flag, &flags, namespace, config_maps),
         None => controller
@@ -28,14 +28,14 @@ pub(crate) fn of_container(
             .cloned(),
     };
 
-    Node::map([
+    controller.with_options(Node::map([
         ("args", Node::seq(arguments(container).cloned())),
         ("config", config.unwrap_or_else(Node::null)),
-        ("env", environment(container)),
+        ("env", environment(container, namespace)),
         ("file", file(controller, container, &flags, config_maps)),
         ("flags", flags),
         ("namespace", Node::string(namespace)),
-    ])
+    ]))
 }
 
 /// Returns the data of the ConfigMap that a flag names. It is unknown unless Git has that
@@ -82,17 +82,17 @@ fn named_config(
 pub(crate) fn of_values(controller: &Controller, values: Node, namespace: &str) -> Node {
     let mut arguments = Vec::new();
     extra_arguments(&values, &mut arguments);
-    let flags = flags(&arguments);
+    let flags = flags(controller, &arguments);
     let has_file = controller
         .file_flag
         .iter()
         .any(|it| flags.get(it).is_some());
-    Node::map([
+    controller.with_options(Node::map([
         ("file", if has_file { unknown() } else { Node::null() }),
         ("flags", flags),
         ("namespace", Node::string(namespace)),
         ("values", values),
-    ])
+    ]))
 }
 
 /// Iterates over the command and the arguments of a container.
@@ -137,7 +137,7 @@ fn string(text: &str) -> Node {
 }
 
 /// Maps the name of each flag, in lower case, to its value. That is `true` if it has none.
-fn flags(arguments: &[&Node]) -> Node {
+fn flags(controller: &Controller, arguments: &[&Node]) -> Node {
     let mut flags = Node::map::<&str>([]);
     let mut rest = arguments.iter().filter_map(|it| it.text()).peekable();
     while let Some(argument) = rest.next() {
@@ -155,20 +155,30 @@ fn flags(arguments: &[&Node]) -> Node {
             let is_value = |next: &&EcoString| !next.starts_with('-') && !is_unknown(next);
             let value = value.or_else(|| rest.next_if(is_value).map(EcoString::as_str));
             let name = name.trim_start_matches('-').to_ascii_lowercase();
-            flags.insert(&name, string(value.unwrap_or("true")));
+            let value = value.unwrap_or("true");
+            let value = match flags.str_at(&[&name]) {
+                Some(earlier) if controller.list_flags.contains(&name) => {
+                    string(&format!("{earlier},{value}"))
+                }
+                _ => string(value),
+            };
+            flags.insert(&name, value);
         }
     }
 
     flags
 }
 
-fn environment(container: Container<'_>) -> Node {
+fn environment(container: Container<'_>, namespace: &str) -> Node {
     if !items_at(container.node, &["envFrom"]).is_empty() {
         return unknown();
     }
     let mut variables = Node::map::<&str>([]);
     for variable in items_at(container.node, &["env"]) {
-        let value = variable.str_at(&["value"]).map_or_else(unknown, string);
+        let value = match variable.str_at(&["valueFrom", "fieldRef", "fieldPath"]) {
+            Some("metadata.namespace") => string(namespace),
+            _ => variable.str_at(&["value"]).map_or_else(unknown, string),
+        };
         variables.insert(variable.str_at(&["name"]).unwrap_or_default(), value);
     }
     variables

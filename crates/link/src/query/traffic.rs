@@ -4,6 +4,7 @@ use ecow::EcoString;
 use netpol::internal::{Access, Inference, Origin, Policies, Traffic};
 
 use crate::lookup::linked::Linked;
+use crate::query::enforcement::enforcement;
 use crate::types::{Deployed, resource};
 
 /// The connections and policies of one cluster.
@@ -51,7 +52,8 @@ impl<'a> ClusterTraffic<'a> {
 
         let traffic = inference.finish_traffic();
         let resources = Vec::from_iter(objects.iter().map(|it| resource(it.object)));
-        let policies = Policies::new(&traffic.network, &resources);
+        let policies =
+            Policies::new(&traffic.network, &resources).enforced(enforcement(linked, cluster));
         ClusterTraffic {
             access: traffic
                 .flows

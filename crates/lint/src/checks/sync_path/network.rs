@@ -215,7 +215,8 @@ impl<'a> Evaluation<'a> {
         }
 
         let network = Network::new(workloads(path)?);
-        let policies = Policies::new(&network, &resources);
+        let policies = Policies::new(&network, &resources)
+            .enforced(link::internal::enforcement(path.linked, ""));
         let selecting = policies
             .of_workload(SOURCE)
             .chain(policies.of_workload(KUSTOMIZE));

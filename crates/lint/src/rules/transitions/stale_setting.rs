@@ -4,14 +4,14 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use catalog::internal::{Stored, stored_values};
+use catalog::internal::{ReadOnce, Stored, stored_values};
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::workload::{Container, Mount, Pod, Source, absolute, below};
 use link::Deployed;
-use link::internal::resource;
+use link::internal::{self, ChangedConfig, Reload, Reloaders, resource};
 use netpol::internal::service_addresses;
 use transition::internal::{
-    Reloaders, Sides, has_random_template, is_applied, is_recreated, replaces_pods, unapplied_mark,
+    Sides, has_random_template, is_applied, is_recreated, replaces_pods, unapplied_mark,
 };
 use transition::{Fate, Pair};
 use yaml::{Node, Span};
@@ -69,26 +69,24 @@ struct Stale<'a> {
     field: &'static str,
 }
 
-/// What Reloader does for a workload.
-struct Reload {
-    /// Whether an annotation asks for restarts.
-    is_requested: bool,
-    /// Whether Reloader may run in its cluster.
-    is_available: bool,
-}
-
 fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
+    let catalog = internal::catalog(change.head);
     let mut by_namespace: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for config in change.accepted_edits().filter_map(|it| edited(change, it)) {
-        let namespace = (config.manifest.cluster(), config.manifest.namespace());
-        by_namespace.entry(namespace).or_default().push(config);
+    for sides in change.accepted_edits() {
+        // No restart helps if the edit does not even reach the Secret.
+        if let Some(once) = catalog.read_once(resource(sides.head.object)) {
+            check_unrefreshed(change, sides, once, sink);
+        } else if let Some(config) = edited(change, sides) {
+            let namespace = (config.manifest.cluster(), config.manifest.namespace());
+            by_namespace.entry(namespace).or_default().push(config);
+        }
     }
     if by_namespace.is_empty() {
         return;
     }
 
     // Unchanged workloads matter most here, because nothing restarts them.
-    let reloaders = LazyCell::new(|| Reloaders::new(change.head.world));
+    let reloaders = LazyCell::new(|| Reloaders::new(change.head.world, catalog));
     for pair in &change.transition.paired {
         if let Some(workload) = change.head.deployed(pair.head)
             && let Some(pod) = change.head.pods(pair.head).next()
@@ -100,6 +98,41 @@ fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     }
 }
 
+/// Reports an edit of an object whose controller writes its Secret only once.
+fn check_unrefreshed(
+    change: &ChangeSet<'_>,
+    Sides { base, head }: Sides<Deployed<'_>>,
+    once: &ReadOnce,
+    sink: &mut Sink<'_>,
+) {
+    let Some((field, value)) = once.edited(&base.object.node, &head.object.node) else {
+        return;
+    };
+
+    // A Secret with a new name is written for the first time.
+    let target =
+        |side: Deployed<'_>| catalog::value_source(resource(side.object)).map(|it| it.name);
+    if target(base) != target(head)
+        || unapplied_mark(head.object).is_some()
+        || !is_applied(change.compared(), head.id)
+    {
+        return;
+    }
+
+    let message = message!(
+        "the change to `{field}` of {} does not reach the existing Secret",
+        phrases::object(head.identity())
+    );
+    sink.report_object(head, message)
+        .at(value.unwrap_or(&head.object.node).span)
+        .detail(eco_format!(
+            "the Secret is written only once, because {}",
+            once.because
+        ))
+        .help(once.help.as_str())
+        .done();
+}
+
 fn check_workload(
     change: &ChangeSet<'_>,
     workload: Deployed<'_>,
@@ -108,15 +141,18 @@ fn check_workload(
     reloaders: &Reloaders<'_>,
     sink: &mut Sink<'_>,
 ) {
-    let is_watched = |config: &Edited<'_>| {
-        let reader = (workload.component, workload.object, pod);
-        reloaders.watch(reader, [&config.kind, &config.name], config.manifest.object)
+    let react = |config: &Edited<'_>| {
+        let changed = ChangedConfig {
+            kind: &config.kind,
+            name: &config.name,
+            manifest: config.manifest.object,
+        };
+        reloaders.react(workload.cluster(), workload.object, pod, changed)
     };
-    let reload = Reload {
-        is_requested: configs.iter().any(is_watched),
-        is_available: reloaders.serve(workload.component),
-    };
-    if reload.is_requested && reload.is_available {
+    if configs
+        .iter()
+        .any(|config| matches!(react(config), Some(Reload::Restarts(_))))
+    {
         return;
     }
 
@@ -130,7 +166,7 @@ fn check_workload(
         // One restart brings all changes, so only the first counts.
         if let Some(stale) = stale {
             if !is_for_another_reader(change, workload, config) {
-                report(workload, config, &stale, &reload, sink);
+                report(workload, config, &stale, react(config), sink);
             }
             return;
         }
@@ -166,7 +202,7 @@ fn report(
     workload: Deployed<'_>,
     config: &Edited<'_>,
     stale: &Stale<'_>,
-    reload: &Reload,
+    reload: Option<Reload<'_>>,
     sink: &mut Sink<'_>,
 ) {
     let message = message!(
@@ -182,25 +218,25 @@ fn report(
             "its pods read the key through `{field}`, which is not updated while they run"
         ),
     };
-    let missing_reloader = reload.is_requested.then(|| {
-        "it has an annotation for Reloader, but nothing in this repository installs that".into()
-    });
-
-    let help = if reload.is_available {
-        "give the workload the annotation `reloader.stakater.com/auto: \"true\"`"
-    } else if reload.is_requested {
-        "install Reloader; if another repository does, switch this rule off"
-    } else {
-        "change an annotation of the pod template too, or use a generator, whose hash in the \
-         name restarts the pods"
-    };
-
-    sink.report_object(workload, message)
+    let finding = sink
+        .report_object(workload, message)
         .at(config.keys[stale.key])
-        .detail(consequence)
-        .details(missing_reloader)
-        .help(help)
-        .done();
+        .detail(consequence);
+
+    let finding = match reload {
+        Some(Reload::NotRequested(_, reloads)) => finding.help(reloads.help.as_str()),
+        Some(Reload::Skipped(controller, skip, span)) => finding
+            .detail_at(eco_format!("{controller} {}", skip.because), span)
+            .help(eco_format!("change an annotation of the pod template too, or {}", skip.help)),
+        Some(Reload::NotInstalled(controller)) => finding
+            .detail(eco_format!("it has an annotation for {controller}, but nothing in this repository installs that"))
+            .help(eco_format!("install {controller}; if another repository does, switch this rule off")),
+        Some(Reload::Restarts(_)) | None => finding.help(
+            "change an annotation of the pod template too, or use a generator, whose hash in the \
+             name restarts the pods",
+        ),
+    };
+    finding.done();
 }
 
 /// Returns the changed keys of an object, if it stores values and the change reaches the cluster.
