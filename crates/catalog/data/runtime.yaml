@@ -67,3 +67,5 @@ runtime:
   copyToAll: [kubed.appscode.com/sync, replicator.v1.mittwald.de/replicate-to-matching]
   # Annotations that copy it to the namespaces that they list.
   copyToListed: [replicator.v1.mittwald.de/replicate-to]
+  # Schedulers that the control plane of a platform runs.
+  schedulers: [gke.io/*]

@@ -210,6 +210,32 @@ fn check_sysctls(workload: Deployed<'_>, pod: &Node, facts: &mut Facts) {
     }
 }
 
+/// Whether the spaces in a program can be part of its path, as in `/opt/my app/run`.
+fn may_be_one_path(program: &str) -> bool {
+    if program.contains(":\\") {
+        return true;
+    }
+    let Some((first, rest)) = program.split_once(' ') else {
+        return false;
+    };
+
+    // What follows a program in `bin` is an argument, and so is a flag or a second path.
+    let is_complete = first
+        .rsplit('/')
+        .nth(1)
+        .is_none_or(|directory| directory.ends_with("bin"));
+    let is_name =
+        |word: &str| word.starts_with(char::is_alphanumeric) && !word.contains([':', '=']);
+    let ends_directory = rest
+        .rsplit(' ')
+        .next()
+        .is_some_and(|last| last.contains('/'));
+    let is_title = rest
+        .split(' ')
+        .all(|word| word.starts_with(char::is_uppercase));
+    !is_complete && rest.split(' ').all(is_name) && (ends_directory || is_title)
+}
+
 /// Checks the first word of each command, which the runtime executes without a shell.
 fn check_programs(it: &LinkedContainer<'_>, facts: &mut Facts) {
     let own = ("command", items_at(&it.container.node, &["command"]));
@@ -218,9 +244,8 @@ fn check_programs(it: &LinkedContainer<'_>, facts: &mut Facts) {
             continue;
         };
 
-        // A path on Windows may have spaces.
         let is_word = !program.is_empty() && !program.contains(char::is_whitespace)
-            || program.contains(":\\");
+            || may_be_one_path(program);
         facts.require(&[&it.container.name, field], is_word, || {
             let message = message!(
                 "the first item in `{field}` of {} is not the name of a program",

@@ -239,6 +239,7 @@ fn check_controllers(linked: &Linked<'_>, workload: Deployed<'_>, pod: &Node, fa
 
         // Another workload may be that controller, or show that it exists.
         let is_familiar = what != "scheduler" && name.contains('/')
+            || link::internal::catalog(linked).is_hosted_scheduler(name)
             || linked
                 .pod_owners()
                 .filter(|it| it.id != workload.id)
