@@ -1,10 +1,11 @@
-//! Reads arbitrary input as a `go.mod` file, as upgrade notes and as two tags, and searches it for addresses, ports and paths.
+//! Reads arbitrary input as a `go.mod` file, as an alert's query, as upgrade notes and as two tags, and searches it for addresses, ports and paths.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
 
 fuzz_target!(|text: &str| {
     model::GoModule::parse(text);
+    lint::internal::accepting_dialects(text);
     let range = engine::internal::VersionRange {
         from: &[1, 0, 0],
         to: &[9, 9, 9],

@@ -21,6 +21,7 @@ pub use crate::framework::properties::{
     Blocking, Missed, Properties, is_cycle, may_block, properties,
 };
 pub use crate::message::{Message, PartKind};
+pub use crate::query::alerting::accepting_dialects;
 pub use crate::query::connections::{ConnectionChange, Shift, changes as connection_changes};
 pub use crate::query::rejected::Rejected;
 pub use crate::query::setting::count_mentions;

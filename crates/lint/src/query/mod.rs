@@ -2,6 +2,7 @@
 
 pub(crate) mod added_strings;
 pub(crate) mod affinity;
+pub(crate) mod alerting;
 pub(crate) mod assertion;
 pub(crate) mod cascade;
 pub(crate) mod change;

@@ -10,7 +10,7 @@ use model::ImageRef;
 use serde::de::IgnoredAny;
 
 /// The size in bytes up to which expressions are parsed. Their parsers recurse.
-const MAX_EXPRESSION: usize = 16 << 10;
+pub(crate) const MAX_EXPRESSION: usize = 16 << 10;
 
 /// The number of tokens up to which PromQL is parsed, which takes quadratic time.
 const MAX_TOKENS: usize = 1000;

@@ -19,6 +19,7 @@ mod new_needs;
 mod order;
 mod pages;
 mod plans;
+mod queries;
 mod runtime;
 mod supersession;
 mod suppressed;
