@@ -4,7 +4,8 @@ kinds:
   - group: ""
     kind: [ConfigMap, Secret]
     strings: &files
-      - {syntax: json, field: &keys [data|stringData.*, spec.target.template.data.*], when: "key.endsWith('.json') || key == '.dockerconfigjson'"}
+      - {syntax: json, field: &keys [data|stringData.*, spec.target.template.data.*], when: "key.endsWith('.json') || key == '.dockerconfigjson'", unless: "key.lowerAscii().startsWith('appsettings')"}
+      - {syntax: jsonc, field: *keys, when: "key.endsWith('.jsonc') || key.endsWith('.json') && key.lowerAscii().startsWith('appsettings')"}
       - {syntax: yaml, field: *keys, when: "key.endsWith('.yaml') || key.endsWith('.yml')"}
       - {syntax: toml, field: *keys, when: "key.endsWith('.toml')"}
   - {group: external-secrets.io, kind: ExternalSecret, strings: *files}
@@ -14,6 +15,13 @@ kinds:
   - {group: helm.cattle.io, kind: [HelmChart, HelmChartConfig], strings: [{syntax: yaml, field: spec.valuesContent}]}
 
   - {group: monitoring.coreos.com, kind: PrometheusRule, strings: [{syntax: promql, field: spec.groups.rules.expr}]}
+  - {group: loki.grafana.com, kind: [AlertingRule, RecordingRule], strings: [{syntax: logql, field: spec.groups.rules.expr}]}
+  - group: operator.victoriametrics.com
+    kind: VMRule
+    strings:
+      - syntax: metricsql
+        field: spec.groups.rules.expr
+        unless: object.spec.groups.exists(group, !(group.type in ['', 'prometheus']) && group.rules.exists(rule, rule.expr == self))
   - group: monitoring.coreos.com
     kind: [PodMonitor, Probe, ScrapeConfig, ServiceMonitor]
     strings:

@@ -30,5 +30,10 @@ kinds:
     kind: PrometheusRule
     goTemplates:
       - field: spec.groups.rules.annotations|labels.*
-        variables: [externalLabels, externalURL, labels, value, activeAt, alertID, expr, for, groupID, isPartial, type]
-        effect: the operator rejects the object with all its rules
+        variables: &variables [externalLabels, externalURL, labels, value, activeAt, alertID, expr, for, groupID, interval, isPartial, type]
+        dialects: [Prometheus, VictoriaMetrics]
+        effect: &rejected the operator rejects the object with all its rules
+  - group: operator.victoriametrics.com
+    kind: VMRule
+    goTemplates:
+      - {field: spec.groups.rules.annotations|labels.*, variables: *variables, dialects: VictoriaMetrics, effect: *rejected}

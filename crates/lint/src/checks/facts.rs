@@ -151,12 +151,17 @@ impl Facts {
         holds: impl Into<Option<bool>>,
         violation: impl FnOnce() -> Violation,
     ) {
-        match (holds.into(), &mut self.held) {
-            (Some(false), _) => self.failed.push((key.join("/"), violation())),
-            (Some(true), Some(held)) => {
-                held.insert(key.join("/"));
-            }
-            _ => {}
+        if let Some(holds) = holds.into() {
+            self.record(key, (!holds).then(violation));
+        }
+    }
+
+    /// Records a fact that is true unless there is a violation.
+    pub fn record(&mut self, key: &[&str], violation: Option<Violation>) {
+        if let Some(violation) = violation {
+            self.failed.push((key.join("/"), violation));
+        } else if let Some(held) = &mut self.held {
+            held.insert(key.join("/"));
         }
     }
 
@@ -214,7 +219,20 @@ pub(crate) fn check<'a>(
     derive: Derive<'_>,
 ) {
     for object in objects {
-        check_object(linked, sink, object, derive);
+        let is_near = sink.change().is_some_and(|change| change.is_near(object));
+        check_object(linked, sink, object, derive, is_near);
+    }
+}
+
+/// Like [`check`], for objects that a change affects even from another namespace.
+pub(crate) fn check_affected<'a>(
+    linked: &'a Linked<'a>,
+    sink: &mut Sink<'_>,
+    objects: impl IntoIterator<Item = Deployed<'a>>,
+    derive: Derive<'_>,
+) {
+    for object in objects {
+        check_object(linked, sink, object, derive, true);
     }
 }
 
@@ -223,8 +241,9 @@ fn check_object<'a>(
     sink: &mut Sink<'_>,
     object: Deployed<'a>,
     derive: Derive<'_>,
+    is_affected: bool,
 ) {
-    let change = sink.change().filter(|it| it.is_near(object));
+    let change = if is_affected { sink.change() } else { None };
     let mut facts = Facts {
         is_compared: change.is_some(),
         ..Facts::default()

@@ -1,6 +1,7 @@
 //! Checks that several rules share, or that are too large for the file of their rule.
 
 pub(crate) mod added_strings;
+pub(crate) mod alerting;
 pub(crate) mod broken_reference;
 pub(crate) mod container_contract;
 pub(crate) mod encryption;

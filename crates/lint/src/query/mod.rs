@@ -22,6 +22,7 @@ pub(crate) mod platforms;
 pub(crate) mod rbac;
 pub(crate) mod readers;
 pub(crate) mod rejected;
+pub(crate) mod selectors;
 pub(crate) mod services;
 pub(crate) mod setting;
 pub(crate) mod storage;

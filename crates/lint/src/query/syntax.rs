@@ -1,7 +1,5 @@
 //! Runs the parser for each type of string.
 
-use std::sync::LazyLock;
-
 use catalog::internal::Syntax;
 use ecow::{EcoString, eco_format};
 use gostd::regexp::Regexp;
@@ -11,9 +9,6 @@ use serde::de::IgnoredAny;
 
 /// The size in bytes up to which expressions are parsed. Their parsers recurse.
 pub(crate) const MAX_EXPRESSION: usize = 16 << 10;
-
-/// The number of tokens up to which PromQL is parsed, which takes quadratic time.
-const MAX_TOKENS: usize = 1000;
 
 /// A syntax error.
 #[derive(Default)]
@@ -56,6 +51,7 @@ pub(crate) fn name(syntax: Syntax) -> &'static str {
 pub(crate) fn parse(syntax: Syntax, text: &str) -> Result<(), Malformed> {
     match syntax {
         Syntax::Json => json(text.trim_start_matches('\u{feff}')),
+        Syntax::Jsonc => json(&strict_json(text.trim_start_matches('\u{feff}'))),
         Syntax::Yaml => match yaml::parse_raw(text, yaml::FileId(0), &yaml::Limits::default()) {
             Err(error) if error.kind != yaml::ErrorKind::Limit => Err(Malformed {
                 cause: error.cause,
@@ -71,11 +67,11 @@ pub(crate) fn parse(syntax: Syntax, text: &str) -> Result<(), Malformed> {
                 offset: error.span().map(|it| it.start),
             }),
         _ if text.len() > MAX_EXPRESSION => Ok(()),
-        Syntax::PromQl => promql(text),
-        Syntax::Jsonc | Syntax::MetricsQl | Syntax::LogQl => Ok(()),
+        // These depend on their reader, so `alerting` parses them.
+        Syntax::PromQl | Syntax::MetricsQl | Syntax::LogQl => Ok(()),
         Syntax::Schedule => Ok(apiserver::internal::check_schedule(text, false)?),
         Syntax::ScheduleWithSeconds => Ok(apiserver::internal::check_schedule(text, true)?),
-        Syntax::Regex => Ok(gostd::regexp::Regexp::new(text).map(drop)?),
+        Syntax::Regex => Ok(Regexp::new(text).map(drop)?),
         Syntax::Image => Ok(ImageRef::parse(text)
             .map(drop)
             .ok_or("invalid reference format")?),
@@ -91,39 +87,38 @@ pub(crate) fn parse(syntax: Syntax, text: &str) -> Result<(), Malformed> {
     }
 }
 
-/// The comments, strings and numbers of PromQL that the parser treats differently from Prometheus.
-static PROMQL_LITERALS: LazyLock<Option<Regexp>> = LazyLock::new(|| {
-    Regexp::new(r#"#.*|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|`[^`]*`|\b(?i:nan\b|inf\b|0x[0-9a-f]+|[0-9][0-9.]*e[+-]?[0-9]+|[0-9]{10,})"#).ok()
-});
-
-fn promql(text: &str) -> Result<(), Malformed> {
-    // It compiles matchers as Rust's regular expressions, and panics on a huge duration.
-    let (mut plain, mut end) = (String::new(), 0);
-    for range in PROMQL_LITERALS
-        .iter()
-        .flat_map(|it| it.find_all(text.as_bytes(), -1))
-    {
-        let replacement = match text.as_bytes()[range.start] {
-            b'#' => "",
-            b'"' | b'\'' | b'`' => "\"x\"",
-            _ => "1",
-        };
-        plain.extend([&text[end..range.start], replacement]);
-        end = range.end;
+/// Blanks the comments and trailing commas of JSON, and keeps all positions.
+fn strict_json(text: &str) -> String {
+    let mut bytes = text.as_bytes().to_vec();
+    let (mut at, mut is_in_string, mut last_comma) = (0, false, None);
+    while at < bytes.len() {
+        match bytes[at..] {
+            [b'\\', ..] if is_in_string => at += 1,
+            [b'"', ..] => (is_in_string, last_comma) = (!is_in_string, None),
+            _ if is_in_string => {}
+            [b'/', second @ (b'/' | b'*'), ..] => {
+                let close = if second == b'/' { "\n" } else { "*/" };
+                let rest = text[at + 2..]
+                    .split_once(close)
+                    .map_or("", |(_, rest)| rest);
+                let comment = bytes[at..text.len() - rest.len()].iter_mut();
+                comment
+                    .filter(|byte| **byte != b'\n')
+                    .for_each(|byte| *byte = b' ');
+            }
+            [b',', ..] => last_comma = Some(at),
+            [b'}' | b']', ..] => {
+                if let Some(comma) = last_comma.take() {
+                    bytes[comma] = b' ';
+                }
+            }
+            [byte, ..] if byte.is_ascii_whitespace() => {}
+            _ => last_comma = None,
+        }
+        at += 1;
     }
 
-    let plain = (plain + &text[end..]).replace("holt_winters", "double_exponential_smoothing");
-    if plain
-        .split_whitespace()
-        .flat_map(|it| it.split(|c: char| !c.is_alphanumeric() && c != '_'))
-        .count()
-        > MAX_TOKENS
-    {
-        return Ok(());
-    }
-
-    let result = std::panic::catch_unwind(|| promql_parser::parser::parse(&plain).map(drop));
-    Ok(result.unwrap_or(Ok(()))?)
+    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 /// Parses any number of values, as in JSON Lines.

@@ -3,12 +3,14 @@
 //! PromQL, MetricsQL and LogQL share their operators, calls and selectors, so one parser reads all
 //! three. The catalog has the functions of each program, and what its releases lack.
 
+mod alloy;
 mod durations;
 mod lexer;
 mod logs;
 mod matchers;
 mod operators;
 mod parser;
+pub(crate) mod readers;
 
 use catalog::internal::{Catalog, Dialect};
 use ecow::{EcoString, eco_format};

@@ -9,6 +9,7 @@ use link::{Deployed, Linked};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{Node, Step};
 
+use crate::checks::alerting;
 use crate::checks::facts::{self, Basis, Facts, Violation};
 use crate::message::message;
 use crate::query::syntax;
@@ -74,6 +75,10 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         ])
     });
     facts::check(linked, sink, objects, &derive);
+
+    if let Some(change) = sink.change() {
+        alerting::check_queries(change, sink);
+    }
 }
 
 fn derive(linked: &Linked<'_>, object: Deployed<'_>, facts: &mut Facts) {
@@ -85,17 +90,16 @@ fn derive(linked: &Linked<'_>, object: Deployed<'_>, facts: &mut Facts) {
         return;
     }
 
-    let typed = internal::catalog(linked).typed_strings(resource(object.object), |_| true);
-    let mut typed = FxHashMap::from_iter(
+    // The hundreds of expressions in a monitoring chart would take much of the time of a check.
+    let is_slow = |syntax| syntax == Syntax::Regex && object.object.template.is_some();
+    let is_wanted =
+        |syntax| facts.is_compared || basis(syntax) == Basis::Decided && !is_slow(syntax);
+    let typed = internal::catalog(linked).typed_strings(resource(object.object), is_wanted);
+    let typed = FxHashMap::from_iter(
         typed
             .into_iter()
             .map(|(syntax, _, node)| (std::ptr::from_ref(node), syntax)),
     );
-    if !facts.is_compared {
-        // The hundreds of expressions in a monitoring chart would take much of the time of a check.
-        let is_slow = |syntax| syntax == Syntax::Regex && object.object.template.is_some();
-        typed.retain(|_, syntax| basis(*syntax) == Basis::Decided && !is_slow(*syntax));
-    }
 
     // What a Flux object passes on is checked where it arrives.
     let guesses =
@@ -119,10 +123,11 @@ fn derive(linked: &Linked<'_>, object: Deployed<'_>, facts: &mut Facts) {
 /// Returns how certain it is that the reader of a string rejects what our parser rejects.
 fn basis(syntax: Syntax) -> Basis {
     match syntax {
-        // Programs accept comments in JSON, VictoriaMetrics extends PromQL, and a host may have a short name.
-        Syntax::Json | Syntax::Yaml | Syntax::Toml | Syntax::PromQl | Syntax::OciUrl => {
+        // Programs accept comments in JSON, and a host may have a short name.
+        Syntax::Json | Syntax::Yaml | Syntax::Toml | Syntax::Jsonc | Syntax::OciUrl => {
             Basis::Inferred
         }
+        _ if syntax.is_query() => Basis::Inferred,
         _ => Basis::Decided,
     }
 }
@@ -221,6 +226,7 @@ fn check_string(
         let quotes = !matches!(
             syntax,
             Syntax::Json
+                | Syntax::Jsonc
                 | Syntax::Image
                 | Syntax::Url
                 | Syntax::OciUrl

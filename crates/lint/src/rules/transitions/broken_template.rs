@@ -7,6 +7,7 @@ use link::{Deployed, Linked};
 use rustc_hash::FxHashMap;
 use yaml::Node;
 
+use crate::checks::alerting;
 use crate::checks::facts::{self, Basis, Facts, Violation};
 use crate::framework::supersession::Topic;
 use crate::message::message;
@@ -27,6 +28,7 @@ const MAX_MISSING: usize = 20;
 
 fn check(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
     facts::check(change.head, sink, change.edited(), &derive);
+    alerting::check_templates(change, sink);
 }
 
 fn derive(linked: &Linked<'_>, object: Deployed<'_>, facts: &mut Facts) {
@@ -76,13 +78,7 @@ fn check_template(
             })
     };
 
-    // The controller declares these variables, and the parser rejects undeclared ones.
-    let declarations: String = template
-        .variables
-        .iter()
-        .map(|name| format!("{{{{${} := 0}}}}", name.trim_start_matches('$')))
-        .collect();
-    let inputs = match gotmpl::internal::inputs(&(declarations + text)) {
+    let inputs = match gotmpl::internal::inputs(&(template.declarations() + text)) {
         Ok(inputs) => inputs,
         Err(error) => {
             facts.require(&[field], false, || {

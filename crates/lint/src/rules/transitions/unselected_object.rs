@@ -3,16 +3,17 @@
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
-use catalog::internal::Selector;
 use ecow::eco_format;
-use link::internal::{self, resource};
+use link::internal::resource;
 use link::{Deployed, Linked};
-use model::{Component, Object, State};
+use model::{Component, State};
 use rustc_hash::FxHashSet;
 use yaml::Node;
 
 use crate::checks::facts::{self, Basis, Violation};
 use crate::message::{Message, message};
+use crate::query::alerting::readers::Readers;
+use crate::query::selectors::{self, Owned};
 use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
 
 pub(crate) const RULE: Rule = Rule {
@@ -25,16 +26,11 @@ pub(crate) const RULE: Rule = Rule {
     check: |_, sink| sink.check_change(check),
 };
 
-/// A selector, with the object that has it.
-struct Owned<'a> {
-    owner: Deployed<'a>,
-    selector: Selector<'a>,
-}
-
 /// The selectors of one revision.
 struct Selectors<'a> {
     linked: &'a Linked<'a>,
     all: Vec<Owned<'a>>,
+    readers: Readers<'a>,
     /// The indices of those that may select nothing, by the group and kind that they select.
     by_kind: BTreeMap<(&'a str, &'a str), Vec<usize>>,
 }
@@ -129,11 +125,13 @@ fn report_unselected(
         selector.node()
     };
 
+    let rejection = selector.rejection(resource(object.object));
     let mut note = eco_format!("it does not match {}", phrases::object(owner.identity()));
-    if let Some(wanted) = selector
-        .node()
-        .get("matchLabels")
-        .or(selector.node().get("hostname"))
+    if rejection.is_none()
+        && let Some(wanted) = selector
+            .node()
+            .get("matchLabels")
+            .or(selector.node().get("hostname"))
     {
         note = eco_format!("{note}, which requires `{}`", yaml::to_json(wanted));
     }
@@ -143,7 +141,7 @@ fn report_unselected(
         owner.identity().kind,
         phrases::object(object.identity())
     );
-    let violation = violation(selector, value, message)
+    let violation = violation(rejection.or(selector.effect()), value, message)
         .note_at(note, selector.node().span)
         .help("make it match, also in its namespace, or widen the selector");
     facts::report(sink, object, "selected", violation);
@@ -151,15 +149,15 @@ fn report_unselected(
 
 fn report_empty(Owned { owner, selector }: &Owned<'_>, kind: &str, sink: &mut Sink<'_>) {
     let message = message!("{} selects no {kind}", phrases::object(owner.identity()));
-    let violation =
-        violation(selector, selector.node(), message).help("correct the labels or the namespace");
+    let violation = violation(selector.effect(), selector.node(), message)
+        .help("correct the labels or the namespace");
     facts::report(sink, *owner, kind, violation);
 }
 
 /// Starts a violation with the effect that the catalog knows of a selector.
-fn violation(selector: &Selector<'_>, value: &Node, message: Message) -> Violation {
+fn violation(effect: Option<&str>, value: &Node, message: Message) -> Violation {
     let violation = Violation::new(Basis::Inferred, value, message);
-    match selector.effect() {
+    match effect {
         Some(effect) => violation.note(effect),
         None => violation,
     }
@@ -178,16 +176,7 @@ fn may_have_another(linked: &Linked<'_>, object: Deployed<'_>) -> bool {
 
 impl<'a> Selectors<'a> {
     fn new(linked: &'a Linked<'a>) -> Self {
-        let catalog = internal::catalog(linked);
-        let kinds =
-            internal::kinds(linked).filter(|(group, kind)| catalog.has_selectors(group, kind));
-        let mut all = Vec::new();
-        for owner in kinds.flat_map(|(group, kind)| linked.objects_of_kind(group, kind)) {
-            for selector in catalog.selectors(resource(owner.object)) {
-                all.push(Owned { owner, selector });
-            }
-        }
-
+        let all = selectors::all(linked);
         let mut by_kind: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (at, Owned { selector, .. }) in all.iter().enumerate() {
             if !selector.is_required() {
@@ -202,35 +191,9 @@ impl<'a> Selectors<'a> {
         Selectors {
             linked,
             all,
+            readers: Readers::new(linked),
             by_kind,
         }
-    }
-
-    /// Whether a selector may select an object, or `None` if it is not responsible for it.
-    fn test(&self, Owned { owner, selector }: &Owned<'_>, target: Deployed<'_>) -> Option<bool> {
-        if owner.cluster() != target.cluster() || !selector.concerns(resource(target.object), None)
-        {
-            return None;
-        }
-        let namespace = self.namespace_of(target).map(|manifest| &*manifest.node);
-        Some(selector.may_select(resource(target.object), namespace))
-    }
-
-    /// Returns the manifest of an object's namespace, if the repository has one.
-    fn namespace_of(&self, object: Deployed<'_>) -> Option<&'a Object> {
-        let producers = self.linked.exports.producers(&link::ClusterResourceRef {
-            cluster: object.cluster().into(),
-            item: link::ResourceRef::Namespace(object.namespace().into()),
-        });
-        let manifest = producers.iter().find_map(|export| {
-            self.linked
-                .component(export.component)?
-                .objects()
-                .get(export.object?)
-        })?;
-
-        // Another object, such as a HelmRelease, can create a namespace too.
-        transition::is_namespace(&manifest.identity).then_some(manifest)
     }
 
     /// Returns a selector that is responsible for an object, if none of those selects it.
@@ -240,14 +203,23 @@ impl<'a> Selectors<'a> {
             .by_kind
             .get(&(identity.group.as_str(), identity.kind.as_str()))?;
         let selectors = indices.iter().map(|at| &self.all[*at]);
-        first_if_none(selectors.filter_map(|it| Some((it, self.test(it, object)?))))
+        let mut results = selectors.filter_map(|it| Some((it, it.test(self.linked, object)?)));
+        let first = first_if_none(results.clone())?;
+        if self.readers.is_forwarded(object) {
+            return None;
+        }
+
+        // A listener with another hostname is closer to a route than one with another protocol.
+        let closest =
+            results.find(|(it, _)| it.selector.rejection(resource(object.object)).is_none());
+        Some(closest.map_or(first, |(owned, _)| owned))
     }
 
     /// Returns an object that a selector is responsible for, if it selects none of those.
     fn missed(&self, owned: &Owned<'_>) -> Option<Deployed<'a>> {
         let kinds = owned.selector.kinds();
         let objects = kinds.flat_map(|it| self.linked.objects_of_kind(it.group, it.kind));
-        first_if_none(objects.filter_map(|it| Some((it, self.test(owned, it)?))))
+        first_if_none(objects.filter_map(|it| Some((it, owned.test(self.linked, it)?))))
     }
 
     /// Whether a wildcard that selects nothing is probably meant for objects that are not rendered,
@@ -267,7 +239,7 @@ impl<'a> Selectors<'a> {
         self.all.iter().any(|other| {
             other.selector.is_wildcard()
                 && kind_and_name(other.owner) == kind_and_name(owned.owner)
-                && self.test(other, candidate).is_some()
+                && other.test(self.linked, candidate).is_some()
                 && self.missed(other).is_none()
                 && other.selector.node().str_at(&["name"])
                     == owned.selector.node().str_at(&["name"])
