@@ -22,6 +22,7 @@
 //! | `release` | Loads the chart of one HelmRelease, and renders it |
 //! | `resource_set` | Renders one ResourceSet |
 //! | `cache` | Reuses builds across entrypoints, revisions and runs |
+//! | `footprint` | What one entrypoint reads and shares, so that a later render can skip it |
 //! | `repository` | Which files the builds read, and what the others reveal about the bootstrap |
 //! | `workspace` | The artifacts and charts that all entrypoints share |
 //! | `extract` | The components, sources and values that the objects of a build define |
@@ -40,6 +41,7 @@ mod content;
 mod entrypoint;
 pub mod envsubst;
 mod extract;
+mod footprint;
 mod heuristics;
 pub mod ignore;
 mod ignored_input;
@@ -79,6 +81,7 @@ pub use walk::{render, render_cached, render_with_args};
 pub mod internal {
     pub use crate::cache::{Unstored, evict, retained, summaries};
     pub use crate::entrypoint::owners::{Scanned, owners};
+    pub use crate::footprint::{Access, Footprint, Inputs, Lookup, Share, Skipped, digest_of_tree};
     pub use crate::inputs::mirror::url::RepositoryUrl;
     pub use crate::inputs::mirror::{CopyOrigin, open_index};
     pub use crate::inputs::records::Records;
@@ -100,6 +103,7 @@ pub mod internal {
     pub use crate::repository::mount::{mount, unlisted};
     pub use crate::repository::tenant::{TENANT_DIRECTORY, TenantUse, tenant_file, tenant_path};
     pub use crate::repository::tenant_names::Tenant;
+    pub use crate::support::memo::Digest;
     pub use crate::walk::{EarlierBuild, StandIns, WalkOptions, render_with, with_new_addresses};
     pub use model::internal::{FetchCause, FetchError};
 

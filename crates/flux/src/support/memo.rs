@@ -8,10 +8,11 @@ use rustc_hash::FxHashMap;
 use sha2::{Digest as _, Sha256};
 
 /// A SHA-256 digest. It follows [`Hash`], so it is stable only within one build of the program.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Digest(pub [u8; 32]);
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
+pub struct Digest(pub [u8; 32]);
 
 impl Digest {
+    /// Hashes a value.
     pub fn of(value: impl Hash) -> Self {
         let mut digester = Digester::default();
         digester.add(value);

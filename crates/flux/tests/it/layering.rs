@@ -21,6 +21,7 @@ const LAYERS: &[&str] = &[
     "repository::build_inputs",
     "repository::helmfile",
     "repository",
+    "footprint",
     "cache",
     "resource_set",
     "release::compose",

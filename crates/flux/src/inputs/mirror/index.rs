@@ -223,6 +223,10 @@ impl Mirror for IndexMirror {
         self.lookup(&self.index.git, url, reference)
     }
 
+    fn git_archive(&self, url: &str, reference: &str) -> Option<Arc<[u8]>> {
+        self.read(&find(&self.index.git, url, reference)?.file)
+    }
+
     fn oci(&self, url: &str, tag: &str) -> Option<Tree> {
         self.lookup(&self.index.oci, url, tag)
     }

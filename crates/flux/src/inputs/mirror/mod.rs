@@ -151,6 +151,12 @@ pub trait Mirror: Send + Sync {
     /// Registers a source's credentials before its content is requested. The first registration
     /// of a URL wins.
     fn introduce(&self, _source: &SourceAuth<'_>) {}
+    /// Returns the archive that a Git tree is unpacked from, if its commit does not vouch for it.
+    #[doc(hidden)]
+    fn git_archive(&self, _url: &str, _reference: &str) -> Option<Arc<[u8]>> {
+        None
+    }
+
     /// Returns the mirror itself if it is an [`AddressMirror`], which ignores most references.
     #[doc(hidden)]
     fn as_address_mirror(&self) -> Option<&AddressMirror> {
