@@ -166,6 +166,7 @@ impl Project {
         let (mut charts, mut files) = Default::default();
         let unstored = flux::internal::Unstored::default();
         let walk = flux::internal::WalkOptions {
+            skipped: None,
             controller_args: args,
             directories: &selection.directories,
             progress,

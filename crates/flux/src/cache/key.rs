@@ -32,6 +32,13 @@ impl CachedBuilder<'_> {
         (key.finish(&self.file_digests), self.with_origins(key.seen))
     }
 
+    /// Returns the digest of a node, and of the files that it comes from.
+    pub(crate) fn digest_of_node(&self, node: &Node) -> Digest {
+        let mut key = Key::default();
+        key.node(node);
+        key.finish(&self.file_digests)
+    }
+
     /// Adds the files that virtual files derive from, and removes repetitions.
     fn with_origins(&self, mut pending: Vec<FileId>) -> Vec<FileId> {
         let (mut files, mut seen) = (Vec::new(), FxHashSet::default());

@@ -178,6 +178,10 @@ impl SourceTable<'_> {
             return cached.result.clone();
         }
 
+        // Patterns select the files, so the paths in the artifact do not show what matters.
+        self.workspace
+            .log
+            .record(|inputs| inputs.reads_any_file = true);
         let result = assemble(&parts).map(|tree| self.workspace.open(tree));
         self.composites.push(CompositeArtifact {
             recipe,

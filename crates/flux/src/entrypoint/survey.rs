@@ -155,7 +155,7 @@ impl Survey {
         );
         if let (Ok(documents), false) = (workspace.repository(), settings.partial) {
             all.iter_mut().for_each(|each| each.unreached.clear());
-            unreached::record(&documents, "", &[inputs], &mut all);
+            unreached::record(&documents, &[inputs], &mut all);
         }
         for (mut entrypoint, is_rendered) in all.into_iter().zip(is_rendered) {
             entrypoint

@@ -8,31 +8,46 @@ use yaml::{SourceMap, Span};
 
 use super::keys::Files;
 use super::{Build, Ignored};
+use crate::footprint::Share;
 use crate::objects::spec::items;
 
+/// Returns the entries that match in no entrypoint, and notes in `shares` which match in each.
 pub(super) fn unmatched<'a>(
     builds: &'a [Build<'a>],
     files: &Files,
     source_map: &SourceMap,
+    skipped: &[&Share],
+    shares: &mut [Share],
 ) -> Vec<(&'a Build<'a>, Ignored)> {
-    let mut used = FxHashSet::default();
+    // One file has a different ID in each artifact.
+    let line = |span: Span| {
+        source_map
+            .location(span)
+            .map(|at| (at.file.to_string(), at.line))
+    };
     let mut candidates = Vec::new();
 
     // A Kustomization that did not build might have included any Component.
     let knows_all_consumers = builds
         .iter()
-        .all(|build| build.component.is_rendered() || build.component.key.kind.installs_chart());
+        .all(|build| build.component.is_rendered() || build.component.key.kind.installs_chart())
+        && skipped.iter().all(|it| it.automation.is_complete);
     for build in builds {
         let is_complete = is_complete(build.component) && !awaits_bootstrap(build, files);
         let own = spec_entries(build.component);
+        let share = &mut shares[build.entrypoint];
         if !is_complete {
-            used.extend(own.iter().copied());
+            share.matched.extend(own.iter().copied().filter_map(line));
         }
 
         for entry in &build.usage.trace.entries {
             if entry.matched || !is_complete {
-                used.insert(entry.span);
-            } else if knows_all_consumers
+                share.matched.extend(line(entry.span));
+                continue;
+            }
+
+            share.unmatched.extend(line(entry.span));
+            if knows_all_consumers
                 || own.contains(&entry.span)
                 || files.is_self_contained(entry.span.file)
             {
@@ -41,21 +56,11 @@ pub(super) fn unmatched<'a>(
         }
     }
 
-    candidates.retain(|(_, entry)| !used.contains(&entry.span));
-    if candidates.is_empty() {
-        return Vec::new();
-    }
-
-    // One file has a different ID in each artifact.
-    let line = |span: Span| {
-        source_map
-            .location(span)
-            .map(|location| (location.file, location.line))
-    };
-    let used: FxHashSet<_> = used.into_iter().map(line).collect();
+    let all = shares.iter().chain(skipped.iter().copied());
+    let used = FxHashSet::from_iter(all.flat_map(|it| &it.matched));
     candidates
         .into_iter()
-        .filter(|(_, entry)| !used.contains(&line(entry.span)))
+        .filter(|(_, entry)| line(entry.span).is_some_and(|it| !used.contains(&it)))
         .map(|(build, entry)| (build, describe(entry)))
         .filter(|(_, ignored)| !yaml::unknown::contains(&ignored.name))
         .collect()

@@ -7,27 +7,25 @@ use std::sync::Arc;
 use ecow::{EcoString, eco_format};
 use kubeapi::internal::selector::{self, is_known};
 use model::internal::{ImageWriter, MarkedValue, MarkerFault};
-use model::{IgnoredReason, Object, RenderedEntrypoint};
+use model::{IgnoredReason, Object};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{FileId, Limits, Node, SourceFile, SourceMap, Span, Style};
 
-use super::writers::{Cluster, Writers};
+use super::writers::{Cluster, GROUP, Objects, Writers};
 use super::{Build, Ignored};
-
-const GROUP: &str = "image.toolkit.fluxcd.io";
 
 /// Returns the markers in the files of the builds. Unless `is_whole`, other
 /// entrypoints may have policies and automations, so only the form of a marker can be faulty.
 pub(super) fn find<'a>(
     builds: &'a [Build<'a>],
-    entrypoints: &'a [RenderedEntrypoint],
+    entrypoints: &[Objects],
     source_map: &SourceMap,
     is_whole: bool,
 ) -> Vec<(&'a Build<'a>, Ignored)> {
-    let Some(automation) = Automation::of(builds) else {
+    let Some(automation) = Automation::of(entrypoints) else {
         return Vec::new();
     };
-    let writers = Writers::new(builds, entrypoints);
+    let writers = Writers::new(entrypoints);
 
     let mut by_file: FxHashMap<FileId, Vec<Ignored>> = FxHashMap::default();
     for id in source_map.ids() {
@@ -245,7 +243,7 @@ struct Automation<'a> {
 
 impl<'a> Automation<'a> {
     /// Returns `None` if the repository does not use image automation.
-    fn of(builds: &'a [Build<'a>]) -> Option<Self> {
+    fn of(entrypoints: &'a [Objects]) -> Option<Self> {
         let mut all = Automation {
             policies: FxHashMap::default(),
             names: Arc::default(),
@@ -256,17 +254,15 @@ impl<'a> Automation<'a> {
             has_all_policies: true,
         };
 
-        for build in builds {
-            let component = build.component;
-            all.is_complete &= component.is_rendered() || component.key.kind.installs_chart();
-            all.has_all_policies &= component.is_rendered();
-
-            let cluster = (build.entrypoint, component.cluster.as_str());
-            for object in component
-                .objects()
+        for (index, entrypoint) in entrypoints.iter().enumerate() {
+            all.is_complete &= entrypoint.is_complete;
+            all.has_all_policies &= entrypoint.has_all_policies;
+            for (cluster, object) in entrypoint
+                .objects
                 .iter()
-                .filter(|it| it.identity.group == GROUP)
+                .filter(|(_, it)| it.identity.group == GROUP)
             {
+                let cluster = (index, cluster.as_str());
                 let (namespace, name) = (&object.identity.namespace, &object.identity.name);
                 all.is_undecided |= !is_known(namespace) || !is_known(name);
                 if object.identity.kind == "ImagePolicy" {

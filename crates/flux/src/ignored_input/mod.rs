@@ -10,9 +10,10 @@ mod writers;
 use std::collections::BTreeMap;
 
 use ecow::EcoString;
-use model::{Component, ComponentId, IgnoredInput, IgnoredReason, RenderedEntrypoint};
+use model::{Component, ComponentId, IgnoredInput, IgnoredReason, Object, RenderedEntrypoint};
 use yaml::Span;
 
+use crate::footprint::{Share, StoredNode};
 use crate::support::usage::{Usage, UsageLog};
 use crate::workspace::Workspace;
 
@@ -30,12 +31,13 @@ struct Ignored {
     reason: IgnoredReason,
 }
 
-/// Fills in [`RenderedEntrypoint::ignored_inputs`].
+/// Fills in [`RenderedEntrypoint::ignored_inputs`]. Returns the part of each entrypoint's share
+/// that decides those of the others.
 pub(crate) fn record(
     workspace: &Workspace<'_>,
     log: &UsageLog,
     entrypoints: &mut [RenderedEntrypoint],
-) {
+) -> Vec<Share> {
     let mut builds = Vec::new();
     for (entrypoint, rendered) in entrypoints.iter().enumerate() {
         let usages = log.get(&rendered.entrypoint).into_iter().flatten();
@@ -57,11 +59,36 @@ pub(crate) fn record(
     found.extend(builds.iter().flat_map(ignored_documents));
     found.extend(builds.iter().flat_map(dropped_objects));
     found.extend(builds.iter().flat_map(|it| misspelt::typos(it, workspace)));
+    let checkout = workspace.open(workspace.checkout().clone());
+    let (mut shares, mut skipped, mut automations) = (Vec::new(), Vec::new(), Vec::new());
+    for rendered in entrypoints.iter() {
+        let mut share = Share::default();
+        if let Some(stored) = workspace.share_of(&rendered.entrypoint) {
+            let restore = |node: &StoredNode| Some(Object::new(node.restore(&checkout))?.into());
+            automations.push(stored.automation.filter_map(restore));
+            skipped.push(&**stored);
+        } else {
+            let automation = writers::automation_of(rendered);
+            if workspace.skipped.is_some() {
+                share.automation =
+                    automation.filter_map(|it| Some(StoredNode::new(&it.node, source_map)));
+            }
+            automations.push(automation);
+        }
+        shares.push(share);
+    }
+
     // The merge of all shards drops the faults that another shard contradicts.
     let is_whole = !workspace.settings.partial;
-    found.extend(markers::find(&builds, entrypoints, source_map, is_whole));
+    found.extend(markers::find(&builds, &automations, source_map, is_whole));
     if !workspace.settings.partial {
-        found.extend(entries::unmatched(&builds, &files, source_map));
+        found.extend(entries::unmatched(
+            &builds,
+            &files,
+            source_map,
+            &skipped,
+            &mut shares,
+        ));
     }
 
     let unshared: Vec<_> = builds
@@ -109,6 +136,7 @@ pub(crate) fn record(
             entrypoint.ignored_inputs.push(input);
         }
     }
+    shares
 }
 
 fn ignored_documents<'a>(build: &'a Build<'a>) -> impl Iterator<Item = (&'a Build<'a>, Ignored)> {

@@ -7,7 +7,50 @@ use model::{Artifact, Object, RenderedEntrypoint};
 use rustc_hash::FxHashMap;
 use yaml::Node;
 
-use super::Build;
+use crate::footprint::Automation;
+
+pub(super) const GROUP: &str = "image.toolkit.fluxcd.io";
+
+/// The image automation of one entrypoint.
+pub(super) type Objects = Automation<Arc<Object>>;
+
+/// Collects everything that decides what the automations of an entrypoint write.
+pub(super) fn automation_of(rendered: &RenderedEntrypoint) -> Objects {
+    let mut found = Objects::default();
+    for component in &rendered.components {
+        found.is_complete &= component.is_rendered() || component.key.kind.installs_chart();
+        found.has_all_policies &= component.is_rendered();
+        for object in component.objects() {
+            if object.identity.group == GROUP || object.identity.kind == "GitRepository" {
+                found
+                    .objects
+                    .push((component.cluster.to_string(), object.clone()));
+            }
+        }
+    }
+
+    // Any other source would make the results of all entrypoints depend on its revision.
+    let objects = found.objects.clone();
+    let updaters = objects
+        .iter()
+        .filter(|(_, it)| it.identity.kind == "ImageUpdateAutomation");
+    let sources = Vec::from_iter(updaters.map(|(_, it)| target(it, "sourceRef", "GitRepository")));
+    found
+        .objects
+        .retain(|(_, it)| it.identity.group == GROUP || sources.contains(&name_of(it)));
+
+    for (key, artifact, ..) in &rendered.sources {
+        let name = [&*key.kind, &*key.namespace, &*key.name];
+        if *artifact != Artifact::Repository && sources.contains(&name) {
+            found.other_sources.push(name.map(String::from));
+        }
+    }
+    found
+}
+
+fn name_of(Object { identity, .. }: &Object) -> Name<'_> {
+    [&identity.kind, &identity.namespace, &identity.name]
+}
 
 /// The index of an entrypoint, and one of its clusters.
 pub(super) type Cluster<'a> = (usize, &'a str);
@@ -17,21 +60,16 @@ type Name<'a> = [&'a str; 3];
 
 /// The ImageRepositories and GitRepositories of all entrypoints.
 pub(super) struct Writers<'a> {
-    entrypoints: &'a [RenderedEntrypoint],
+    entrypoints: &'a [Objects],
     repositories: FxHashMap<(Cluster<'a>, Name<'a>), &'a Arc<Object>>,
 }
 
 impl<'a> Writers<'a> {
-    pub fn new(builds: &'a [Build<'a>], entrypoints: &'a [RenderedEntrypoint]) -> Self {
+    pub fn new(entrypoints: &'a [Objects]) -> Self {
         let mut repositories = FxHashMap::default();
-        for build in builds {
-            let cluster = (build.entrypoint, build.component.cluster.as_str());
-            for object in build.component.objects() {
-                let identity = &object.identity;
-                if matches!(identity.kind.as_str(), "GitRepository" | "ImageRepository") {
-                    let name = [&*identity.kind, &*identity.namespace, &*identity.name];
-                    repositories.insert((cluster, name), object);
-                }
+        for (index, entrypoint) in entrypoints.iter().enumerate() {
+            for (cluster, object) in &entrypoint.objects {
+                repositories.insert(((index, cluster.as_str()), name_of(object)), object);
             }
         }
 
@@ -65,11 +103,8 @@ impl<'a> Writers<'a> {
         }
 
         let name = target(automation, "sourceRef", "GitRepository");
-        let mut sources = self.entrypoints[cluster.0].sources.iter();
-        let is_elsewhere = sources.any(|(key, artifact, ..)| {
-            [&*key.kind, &*key.namespace, &*key.name] == name && *artifact != Artifact::Repository
-        });
-        if is_elsewhere {
+        let mut elsewhere = self.entrypoints[cluster.0].other_sources.iter();
+        if elsewhere.any(|it| *it == name) {
             return false;
         }
 

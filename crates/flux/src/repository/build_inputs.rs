@@ -12,6 +12,7 @@ use vfs::Kind;
 use yaml::Node;
 
 use crate::build::generate::FILE_NAMES;
+use crate::footprint::InputLog;
 use crate::objects::spec::{HELM_GROUP, KUSTOMIZE_GROUP, text};
 
 /// Maximum number of directories visited per artifact.
@@ -22,6 +23,8 @@ pub(crate) struct BuildInputs {
     documents: Arc<Documents>,
     directories: FxHashSet<EcoString>,
     files: FxHashSet<EcoString>,
+    /// The other paths at or below which a new file would join the set.
+    searched: Vec<EcoString>,
 }
 
 impl BuildInputs {
@@ -31,12 +34,30 @@ impl BuildInputs {
             documents,
             directories: FxHashSet::default(),
             files: FxHashSet::default(),
+            searched: Vec::new(),
         }
     }
 
     /// Whether this set belongs to the artifact `documents`.
     pub fn belongs_to(&self, documents: &Arc<Documents>) -> bool {
         Arc::ptr_eq(&self.documents, documents)
+    }
+
+    /// Logs everything that the set depends on.
+    pub fn add_to(&self, log: &InputLog) {
+        log.record(|inputs| {
+            let mut trace = vfs::Trace::default();
+            trace.read.extend(self.files.iter().cloned());
+            trace.listed.extend(self.searched.iter().cloned());
+            for directory in &self.directories {
+                trace.read.extend(
+                    FILE_NAMES
+                        .iter()
+                        .flat_map(|name| vfs::join(directory, name)),
+                );
+            }
+            inputs.add_trace(self.documents.tree(), &trace);
+        });
     }
 
     /// Whether the artifact has a file.
@@ -186,12 +207,16 @@ impl BuildInputs {
                     }
                     self.files.insert(file);
                 }
-                None => self.add_generated(&dir, &mut pending),
+                None => {
+                    self.add_generated(&dir, &mut pending);
+                    self.searched.push(dir);
+                }
             }
         }
     }
 
     fn add_all_under(&mut self, dir: &str) {
+        self.searched.push(dir.into());
         let files = &mut self.files;
         let _ = self.documents.tree().walk(dir, &mut |path, kind| {
             if kind == Kind::File {
@@ -244,7 +269,7 @@ impl BuildInputs {
                 Some(Kind::File) => {
                     self.files.insert(path);
                 }
-                None => {}
+                None => self.searched.push(path),
             }
         }
     }

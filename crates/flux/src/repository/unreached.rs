@@ -20,26 +20,36 @@ use crate::repository::build_inputs::{BuildInputs, is_yaml};
 /// Size in bytes above which a file is not scanned for manifests.
 const MAX_FILE_SIZE: usize = 1 << 20;
 
-/// Finds the manifests that no build reads and records them in the nearest entrypoint. `root` is
-/// the directory of their repository in `documents`.
+/// Finds the manifests that no build reads and records them in the nearest entrypoint.
 pub(crate) fn record(
     documents: &Arc<Documents>,
-    root: &str,
+
     build_inputs: &[BuildInputs],
     entrypoints: &mut [RenderedEntrypoint],
 ) {
     let reached: FxHashSet<EcoString> =
         build_inputs.iter().flat_map(BuildInputs::origins).collect();
-    let visible = |path: &EcoString| {
-        let path = vfs::internal::below(path, root).unwrap_or(path);
+    let visible = |path: &str| {
         build_inputs
             .iter()
             .any(|build_inputs| build_inputs.artifact_contains(path))
     };
-    let mut found: Vec<UnreachedFile> = candidates(documents)
-        .into_iter()
-        .filter(|path| !reached.contains(path) && visible(path))
-        .collect::<Vec<_>>()
+    record_except(documents, &reached, visible, entrypoints);
+}
+
+/// Like [`record`], given the files that builds read, and a test for those in their artifacts.
+/// Returns all other files that it has considered.
+pub(crate) fn record_except(
+    documents: &Arc<Documents>,
+    reached: &FxHashSet<EcoString>,
+    is_visible: impl Fn(&str) -> bool,
+    entrypoints: &mut [RenderedEntrypoint],
+) -> Vec<EcoString> {
+    let mut unlisted = candidates(documents);
+    unlisted.retain(|path| !reached.contains(path));
+
+    let visible = Vec::from_iter(unlisted.iter().filter(|path| is_visible(path)));
+    let mut found: Vec<UnreachedFile> = visible
         .par_iter()
         .with_max_len(1)
         .filter_map(|path| inspect(documents, path))
@@ -73,6 +83,7 @@ pub(crate) fn record(
             });
         }
     }
+    unlisted
 }
 
 /// Returns the YAML files outside hidden, excluded and chart directories.

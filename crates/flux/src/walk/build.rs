@@ -154,6 +154,15 @@ fn kustomization(workspace: &Workspace<'_>, job: &KustomizationJob<'_>) -> JobRe
         }
     };
 
+    workspace.log.record(|inputs| {
+        match &accesses {
+            Some(accesses) => inputs.add_trace(job.inputs.documents.tree(), accesses),
+            None => inputs.is_incomplete = true,
+        }
+        // The search for what was meant can look anywhere.
+        inputs.reads_any_file |= built.problems.iter().any(may_lack_a_file);
+    });
+
     let unread = workspace.unread_submodules(request.documents.tree());
     build::submodules::account_for(&unread, request.documents, &mut built, || {
         accessed_paths(&request, &env)

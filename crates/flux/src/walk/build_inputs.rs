@@ -35,6 +35,7 @@ impl Walk<'_> {
 
         for inputs in &mut all {
             inputs.add_nested();
+            inputs.add_to(&self.workspace.log);
         }
 
         all

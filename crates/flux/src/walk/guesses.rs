@@ -99,3 +99,10 @@ fn may_apply(component: &Component, directory: &str) -> bool {
         .is_some_and(|source| source.kind == "OCIRepository");
     is_pushed && directory.ends_with(&format!("/{path}"))
 }
+
+/// Whether [`drop_nested`] can remove anything, whatever the entrypoints render.
+pub(super) fn may_be_nested(entrypoints: &[RenderedEntrypoint], kept: &[EcoString]) -> bool {
+    let mut paths = entrypoints.iter().map(|it| &it.entrypoint);
+    let parents = FxHashSet::from_iter(paths.clone().map(|path| layout::parent(path)));
+    parents.len() > 1 && paths.any(|path| !kept.contains(path))
+}

@@ -11,6 +11,7 @@ mod discover;
 mod finish;
 mod fixpoint;
 mod flux_changes;
+mod footprints;
 mod guesses;
 mod helm_release;
 mod job_order;
@@ -40,6 +41,7 @@ use std::sync::Arc;
 use ecow::EcoString;
 use model::{ComponentKey, RenderedEntrypoint, Repository};
 use rayon::prelude::*;
+use rustc_hash::FxHashSet;
 use vfs::Tree;
 use yaml::SourceMap;
 
@@ -49,6 +51,7 @@ use crate::cache::Unstored;
 use crate::entrypoint::discovery::Evidence;
 use crate::entrypoint::owners::Scanned;
 use crate::entrypoint::recorded;
+use crate::footprint::{InputLog, Share, Skipped};
 use crate::inputs::records::Records;
 use crate::release::compose::effects::{Charts, LiveReleases};
 use crate::repository::build_inputs::BuildInputs;
@@ -56,6 +59,7 @@ use crate::repository::files::FileLog;
 use crate::repository::tenant_names::Tenant;
 use crate::repository::{evidence, helmfile, unreached};
 use crate::walk::fixpoint::Walk;
+use crate::walk::footprints::{Searches, Walked};
 use crate::workspace::Workspace;
 use crate::{BuildCache, Progress, SecretValues, Settings};
 pub use stand_ins::{EarlierBuild, StandIns};
@@ -152,6 +156,8 @@ pub struct WalkOptions<'a> {
     pub records: Option<&'a Records>,
     /// The other repository whose files the tree has, if any.
     pub tenant: Option<&'a Tenant>,
+    /// The entrypoints not to walk. If it is set, the render records footprints.
+    pub skipped: Option<&'a Skipped>,
 }
 
 impl<'a> WalkOptions<'a> {
@@ -175,6 +181,7 @@ impl<'a> WalkOptions<'a> {
             head_settings: None,
             records: None,
             tenant: None,
+            skipped: None,
         }
     }
 }
@@ -225,6 +232,7 @@ pub fn render_with(
         crate::repository::tenant::mark_tenant(&workspace.source_map);
     }
 
+    workspace.skipped = options.skipped;
     workspace.records = options.records;
     if let Some(records) = options.records {
         workspace.source_map.include(&records.source_map);
@@ -288,25 +296,68 @@ fn render_workspace(
         }
     }
 
-    let (mut worlds, build_inputs): (Vec<RenderedEntrypoint>, Vec<Vec<BuildInputs>>) = entrypoints
+    let pins = &evidence.provisioning.pins;
+    let (mut worlds, walks): (Vec<RenderedEntrypoint>, Vec<Walked>) = entrypoints
         .into_par_iter()
         .map(|entrypoint| {
+            let is_named = requested.contains(&entrypoint.path);
+            let root = footprints::root_digest(&workspace, &entrypoint, pins, is_named);
+
+            // The searches assign files to the nearest entrypoint, so a skipped one takes part, empty.
+            if workspace.share_of(&entrypoint.path).is_some() {
+                let empty = RenderedEntrypoint {
+                    entrypoint: entrypoint.path,
+                    ..RenderedEntrypoint::default()
+                };
+                return (
+                    empty,
+                    Walked {
+                        root,
+                        ..Walked::default()
+                    },
+                );
+            }
+
             progress(Progress::Entrypoint(&entrypoint.path));
-            let mut walk = Walk::new(&workspace, entrypoint, &evidence.provisioning.pins);
+            let log = workspace
+                .skipped
+                .map(|_| InputLog::enabled())
+                .unwrap_or_default();
+            let settings = log.watch(settings);
+            let workspace = workspace.with_log(&log, &settings);
+            let mut walk = Walk::new(&workspace, entrypoint, pins);
             walk.stand_ins = stand_ins;
-            walk.run(progress)
+            let (rendered, build_inputs) = walk.run(progress);
+            (
+                rendered,
+                Walked {
+                    root,
+                    inputs: Some(log.take()),
+                    build_inputs,
+                },
+            )
         })
         .unzip();
+    let may_be_nested = guesses::may_be_nested(&worlds, &kept);
     guesses::drop_nested(&mut worlds, &source_map, &kept);
     unbuilt::record_named(&mut worlds, &requested);
 
-    let reached = build_inputs
-        .iter()
-        .flatten()
-        .flat_map(BuildInputs::origins)
-        .collect();
+    let skipped = Vec::from_iter(
+        worlds
+            .iter()
+            .filter_map(|it| workspace.share_of(&it.entrypoint)),
+    );
+    add_parsed_files(&workspace, &skipped);
+    let build_inputs = walks.iter().flat_map(|it| &it.build_inputs);
+    let mut reached = FxHashSet::from_iter(build_inputs.clone().flat_map(BuildInputs::origins));
+    reached.extend(
+        skipped
+            .iter()
+            .flat_map(|it| &it.reached)
+            .map(EcoString::from),
+    );
 
-    evidence::record(
+    let facts = evidence::record(
         &tree,
         &source_map,
         &reached,
@@ -316,13 +367,15 @@ fn render_workspace(
         &mut worlds,
     );
 
+    let mut unlisted = Vec::new();
     if let (Ok(documents), false) = (workspace.repository(), settings.partial) {
-        let mut build_inputs: Vec<BuildInputs> = build_inputs.into_iter().flatten().collect();
-        for inputs in &mut build_inputs {
-            root_files.iter().for_each(|file| inputs.add_path(file));
-        }
-        unreached::record(&documents, "", &build_inputs, &mut worlds);
-        tenant::record_unreached(&workspace, &tree, &build_inputs, &mut worlds);
+        reached.extend(root_files);
+        let is_visible = |path: &str| {
+            build_inputs.clone().any(|it| it.artifact_contains(path))
+                || skipped.iter().any(|it| it.visible.get(path) == Some(&true))
+        };
+        unlisted = unreached::record_except(&documents, &reached, is_visible, &mut worlds);
+        tenant::record_unreached(&workspace, &tree, &reached, is_visible, &mut worlds);
     }
 
     if let Ok(documents) = workspace.repository() {
@@ -338,21 +391,49 @@ fn render_workspace(
         &source_map,
     );
     let usages = std::mem::take(&mut *workspace.usage_log());
-    crate::ignored_input::record(&workspace, &usages, &mut worlds);
+    let shares = crate::ignored_input::record(&workspace, &usages, &mut worlds);
 
     let mut files = std::mem::take(&mut *workspace.file_log());
     if workspace.is_comparison {
         files.usages = usages;
     }
-    workspace.drop_in_background();
-    rayon::spawn(move || drop(own));
     if let Some(scanned) = scanned {
         source_map.include(&scanned.artifacts.source_map);
     }
+    if workspace.skipped.is_some() {
+        let searches = Searches {
+            facts,
+            shares,
+            unlisted,
+            may_be_nested,
+        };
+        files.footprints = footprints::collect(&workspace, &worlds, walks, searches);
+        worlds.retain(|it| workspace.share_of(&it.entrypoint).is_none());
+    }
+
+    workspace.drop_in_background();
+    rayon::spawn(move || drop(own));
 
     let repository = Repository {
         texts: source_map,
         worlds,
     };
     (repository, charts, files)
+}
+
+/// Adds the files of skipped entrypoints to the source map, for their secrets and their comments.
+fn add_parsed_files(workspace: &Workspace<'_>, skipped: &[&Arc<Share>]) {
+    let known = FxHashSet::from_iter(
+        workspace
+            .source_map
+            .files()
+            .iter()
+            .map(|it| it.name.clone()),
+    );
+    let paths = FxHashSet::from_iter(skipped.iter().flat_map(|it| &it.parsed));
+    let files = workspace.open(workspace.checkout().clone());
+    paths
+        .par_iter()
+        .filter(|path| !known.contains(path.as_str()))
+        .for_each(|path| drop(files.text(path)));
 }

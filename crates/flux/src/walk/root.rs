@@ -138,6 +138,10 @@ impl Walk<'_> {
         // If no path resolves from the repository's root, a subdirectory is published on its own.
         let resolves = |base: &str, object: &Object| {
             path_of(object).is_some_and(|path| {
+                let joined = vfs::join(base, &path).ok().filter(|_| !path.is_empty());
+                self.workspace
+                    .log
+                    .record(|inputs| inputs.directories.extend(joined.map(String::from)));
                 !path.is_empty()
                     && layout::is_directory(documents.tree(), base, &path)
                     && (base.is_empty() || indicates_subtree(object, base, &self.entrypoint.path))

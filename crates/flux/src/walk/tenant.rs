@@ -5,11 +5,11 @@ use std::borrow::Cow;
 use ecow::{EcoString, eco_format};
 use kustomize::git_url::GitUrl;
 use model::{Problem, RenderedEntrypoint};
+use rustc_hash::FxHashSet;
 use vfs::{Filtered, Tree};
 
 use crate::content::SourceTable;
 use crate::objects::values::{Provider, ValuesSource};
-use crate::repository::build_inputs::BuildInputs;
 use crate::repository::files::{Ingredients, Listings};
 use crate::repository::tenant::{TENANT_DIRECTORY, TenantUse, tenant_path};
 use crate::repository::unreached;
@@ -116,16 +116,17 @@ pub(super) fn base_files(slot: &Slot, workspace: &Workspace<'_>) -> Vec<EcoStrin
 pub(super) fn record_unreached(
     workspace: &Workspace<'_>,
     tree: &Tree,
-    inputs: &[BuildInputs],
+    reached: &FxHashSet<EcoString>,
+    is_visible: impl Fn(&str) -> bool,
     entrypoints: &mut [RenderedEntrypoint],
 ) {
     if workspace.tenant.is_some()
         && let Ok(own) = Filtered::new(tree.clone(), |path, _| tenant_path(path).is_some())
     {
-        unreached::record(
+        unreached::record_except(
             &workspace.open(Tree::new(own)),
-            TENANT_DIRECTORY,
-            inputs,
+            reached,
+            |path| is_visible(tenant_path(path).unwrap_or(path)),
             entrypoints,
         );
     }

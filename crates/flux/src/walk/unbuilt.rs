@@ -56,6 +56,7 @@ impl Walk<'_> {
                 None => inputs.add_unresolved(&slot.node),
             }
             inputs.add_nested_except(built.clone());
+            inputs.add_to(&self.workspace.log);
 
             let mut files: Vec<_> = inputs
                 .files()

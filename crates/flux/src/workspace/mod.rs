@@ -12,12 +12,13 @@ use ecow::{EcoString, eco_format};
 use kustomize::Documents;
 use model::internal::Summaries;
 use model::{AttachedContract, ComponentKey, Exclusion, SourceKey};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use vfs::internal::Submodule;
 use vfs::{Backend, DirEntry, Error, Filtered, Kind, Recorder, Subtree, Tree};
 use yaml::SourceMap;
 
 use crate::cache::{BuildCache, CachedBuilder, SecretValues, Unstored};
+use crate::footprint::{InputLog, Inputs, Share, Skipped};
 use crate::inputs::mirror::url::canonical_url;
 use crate::inputs::mirror::{
     BucketAddress, Checkout, FailedRequest, Mirror, SourceRequest, failed_request,
@@ -86,8 +87,8 @@ type Artifacts = FxHashMap<(Origin, FileFilter), Arc<OnceLock<OpenResult>>>;
 /// The result of looking up a chart, and the accesses to the files that contain it.
 pub(crate) type ChartResult = (Result<Arc<LazyChart>, LoadError>, Option<Reads>);
 
-/// Charts by request. Each is looked up outside the map's lock.
-type Charts = FxHashMap<ChartRequest, Arc<OnceLock<ChartResult>>>;
+/// Charts by request, with their lookups. Each is looked up outside the map's lock.
+type Charts = FxHashMap<ChartRequest, Arc<OnceLock<(ChartResult, Inputs)>>>;
 
 /// Parsed contracts by file name and content.
 type Contracts = FxHashMap<(EcoString, Arc<[u8]>), AttachedContract>;
@@ -102,7 +103,8 @@ pub(crate) struct OpenArtifacts {
     incomplete: Vec<Incomplete>,
 }
 
-/// State shared by all entrypoints of a run.
+/// State shared by all entrypoints of a run. Clones share their caches.
+#[derive(Clone)]
 pub(crate) struct Workspace<'a> {
     /// The settings of the run. Use [`Workspace::settings_of`] to find out what is external.
     pub settings: &'a Settings,
@@ -128,19 +130,25 @@ pub(crate) struct Workspace<'a> {
     pub live_releases: Option<&'a LiveReleases>,
     pub summaries: Arc<Summaries>,
     /// Set if builds are reused.
-    pub cached: Option<CachedBuilder<'a>>,
+    pub cached: Option<Arc<CachedBuilder<'a>>>,
+    /// Set if the render records footprints.
+    pub skipped: Option<&'a Skipped>,
+    /// The reads of the entrypoint that uses this clone.
+    pub log: InputLog,
+    /// The origins whose requests `log` has.
+    logged: Option<Arc<Mutex<FxHashSet<Origin>>>>,
     chart_cache: Arc<ChartCache>,
     repository: Tree,
-    artifacts: Mutex<Artifacts>,
+    artifacts: Arc<Mutex<Artifacts>>,
     /// The tree of each open artifact, with the checkout and the filter that produced it.
-    checkouts: Mutex<Vec<(Tree, Tree, FileFilter)>>,
-    incomplete: Mutex<Vec<Incomplete>>,
-    charts: Mutex<Charts>,
-    contracts: Mutex<Contracts>,
-    usage_log: Mutex<UsageLog>,
-    release_log: Mutex<ReleaseLog>,
-    file_log: Mutex<FileLog>,
-    overrides: Mutex<FxHashMap<usize, Arc<Documents>>>,
+    checkouts: Arc<Mutex<Vec<(Tree, Tree, FileFilter)>>>,
+    incomplete: Arc<Mutex<Vec<Incomplete>>>,
+    charts: Arc<Mutex<Charts>>,
+    contracts: Arc<Mutex<Contracts>>,
+    usage_log: Arc<Mutex<UsageLog>>,
+    release_log: Arc<Mutex<ReleaseLog>>,
+    file_log: Arc<Mutex<FileLog>>,
+    overrides: Arc<Mutex<FxHashMap<usize, Arc<Documents>>>>,
 }
 
 impl<'a> Workspace<'a> {
@@ -161,17 +169,20 @@ impl<'a> Workspace<'a> {
             live_releases: None,
             summaries: Arc::default(),
             cached: None,
+            skipped: None,
+            log: InputLog::default(),
+            logged: None,
             chart_cache: Arc::default(),
             repository,
-            artifacts: Mutex::default(),
-            checkouts: Mutex::default(),
-            incomplete: Mutex::default(),
-            charts: Mutex::default(),
-            contracts: Mutex::default(),
-            usage_log: Mutex::default(),
-            release_log: Mutex::default(),
-            file_log: Mutex::default(),
-            overrides: Mutex::default(),
+            artifacts: Arc::default(),
+            checkouts: Arc::default(),
+            incomplete: Arc::default(),
+            charts: Arc::default(),
+            contracts: Arc::default(),
+            usage_log: Arc::default(),
+            release_log: Arc::default(),
+            file_log: Arc::default(),
+            overrides: Arc::default(),
         }
     }
 
@@ -194,7 +205,22 @@ impl<'a> Workspace<'a> {
         self.chart_cache = cache.charts.clone();
         self.summaries = cache.summaries.clone();
         // A render hook must see every build.
-        self.cached = self.settings.engine.is_none().then_some(builder);
+        self.cached = self.settings.engine.is_none().then(|| Arc::new(builder));
+    }
+
+    /// Returns the workspace of one entrypoint. The mirrors of `settings` must write to `log`.
+    pub fn with_log(&self, log: &InputLog, settings: &'a Settings) -> Self {
+        Workspace {
+            settings,
+            log: log.clone(),
+            logged: self.skipped.map(|_| Arc::default()),
+            ..self.clone()
+        }
+    }
+
+    /// Returns what stands in for the walk of an entrypoint, if that is skipped.
+    pub fn share_of(&self, entrypoint: &str) -> Option<&'a Arc<Share>> {
+        self.skipped?.get(entrypoint)
     }
 
     pub fn into_artifacts(self) -> OpenArtifacts {
@@ -211,9 +237,9 @@ impl<'a> Workspace<'a> {
     pub fn adopt(&mut self, open: &OpenArtifacts) -> bool {
         let is_same = open.repository.is(&self.repository);
         if is_same {
-            self.artifacts = open.artifacts.clone().into();
-            self.checkouts = open.checkouts.clone().into();
-            self.incomplete = open.incomplete.clone().into();
+            self.artifacts = Arc::new(open.artifacts.clone().into());
+            self.checkouts = Arc::new(open.checkouts.clone().into());
+            self.incomplete = Arc::new(open.incomplete.clone().into());
         }
         is_same
     }
@@ -254,6 +280,7 @@ impl<'a> Workspace<'a> {
 
     /// Whether the repository itself has a directory, ignored or not.
     pub fn has_directory(&self, path: &str) -> bool {
+        self.log.add_path(path);
         self.repository.probe(path) == Some(Kind::Directory)
     }
 
@@ -272,6 +299,7 @@ impl<'a> Workspace<'a> {
 
     /// Reads a file of the repository, ignored or not.
     pub fn repository_file(&self, path: &str) -> Option<Arc<[u8]>> {
+        self.log.add_path(path);
         self.repository.read(path).ok()
     }
 
@@ -283,7 +311,9 @@ impl<'a> Workspace<'a> {
                 .or_default()
                 .clone()
         };
-        slot.get_or_init(|| {
+        let mut has_requested = false;
+        let result = slot.get_or_init(|| {
+            has_requested = true;
             let mut tree = self.tree(&origin)?;
             let mut unread = Vec::new();
             if let Origin::WithSubmodules(_) = origin {
@@ -301,8 +331,17 @@ impl<'a> Workspace<'a> {
             self.record_unread(&artifact, unread);
             self.record_checkout(&artifact, tree, filter);
             Ok(self.open(artifact))
-        })
-        .clone()
+        });
+
+        // Another entrypoint has opened the artifact, but this one's log needs the requests too.
+        let is_new = self
+            .logged
+            .as_ref()
+            .is_some_and(|it| lock(it).insert(origin.clone()));
+        if is_new && !has_requested {
+            let _ = self.tree(&origin);
+        }
+        result.clone()
     }
 
     /// Records the files from which `filter` selected an artifact.
@@ -475,14 +514,28 @@ impl<'a> Workspace<'a> {
                 (artifact, recorder)
             });
 
-            let chart = chart::locate(self.settings, &self.chart_cache, &self.summaries, &request);
+            let log = self.log.fork();
+            let chart = chart::locate(
+                &log.watch(self.settings),
+                &self.chart_cache,
+                &self.summaries,
+                &request,
+            );
             let reads = recording.map(|(artifact, recorder)| Reads {
                 artifact,
                 accesses: Arc::new(recorder.trace()),
             });
-            (chart, reads)
+            ((chart, reads), log.take())
         };
-        slot.get_or_init(locate).clone()
+
+        let (result, lookups) = slot.get_or_init(locate);
+        self.log.record(|inputs| {
+            inputs.merge(lookups);
+            if let (_, Some(reads)) = result {
+                inputs.add_trace(&reads.artifact, &reads.accesses);
+            }
+        });
+        result.clone()
     }
 
     /// Returns the unfiltered files of a source override.

@@ -33,7 +33,8 @@ const MAX_FILE_SIZE: usize = 8 << 20;
 const MAX_PATHS: usize = 200;
 
 /// Records the facts that concern each entrypoint. `reached` lists the files that builds read,
-/// and `partial` is set if the repository may have further entrypoints.
+/// and `partial` is set if the repository may have further entrypoints. Also returns those of each
+/// entrypoint that are not in the files of its roots.
 pub(crate) fn record(
     tree: &Tree,
     source_map: &SourceMap,
@@ -42,7 +43,7 @@ pub(crate) fn record(
     summaries: &Summaries,
     has_tenant: bool,
     entrypoints: &mut [RenderedEntrypoint],
-) {
+) -> Vec<Vec<BootstrapFact>> {
     let search = Search {
         layout: Layout::new(tree, reached, partial),
         documents: Arc::new(Documents::new(tree.clone(), SourceMap::new())),
@@ -64,11 +65,13 @@ pub(crate) fn record(
         .iter()
         .map(|rendered| rendered.entrypoint.clone())
         .collect();
+    let mut searched = Vec::new();
     for rendered in entrypoints {
         let own = found.iter().filter(|found| {
             !belongs_to_other(&found.defined_in, &rendered.entrypoint, &directories)
         });
         let mut facts: Vec<_> = own.map(|found| found.fact.clone()).collect();
+        searched.push(facts.clone());
 
         let roots = rendered
             .components
@@ -81,6 +84,7 @@ pub(crate) fn record(
         facts.sort_by_key(|fact| fact.origin);
         rendered.bootstrap_facts.extend(facts);
     }
+    searched
 }
 
 /// Whether a text runs `kubectl`, `helm` or `flux`. Commands in a manifest run in a pod.

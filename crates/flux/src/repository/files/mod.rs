@@ -140,6 +140,8 @@ pub struct FileLog {
     pub(crate) components: FxHashMap<EcoString, Vec<ComponentFiles>>,
     /// What the builds have used of their files. Only the revisions of a comparison keep that.
     pub(crate) usages: UsageLog,
+    /// One for each entrypoint, whether it is rendered or skipped, if the caller asks for them.
+    pub footprints: Vec<crate::footprint::Footprint>,
 }
 
 impl FileLog {
