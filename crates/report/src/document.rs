@@ -119,7 +119,10 @@ fn entrypoint(entrypoint: &Entrypoint, impact: Option<&impact::Impact>) -> Entry
             unused: entrypoint.unused_externals.iter().map(notice).collect(),
         },
         findings: entrypoint.findings.iter().map(finding).collect(),
-        timing: entrypoint.timing.as_ref().map(timing),
+        timing: entrypoint
+            .stored_timing
+            .clone()
+            .or_else(|| entrypoint.timing.as_ref().map(timing)),
         impact: impact.cloned(),
         components: components.map(component).collect(),
     }

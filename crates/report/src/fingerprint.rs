@@ -9,7 +9,7 @@ use crate::resolved::{Finding, Location};
 
 /// What identifies a finding among those of its rule. It has no positions and no wording, so it
 /// survives moved lines and reworded messages.
-#[derive(Clone)]
+#[derive(Clone, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Key {
     /// The file or else the component, and the object.
     subjects: Vec<String>,

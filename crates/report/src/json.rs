@@ -1,7 +1,7 @@
 //! The types of `check --format json`. Keys are a stable interface: never rename or remove one.
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::coverage::Coverage;
 
@@ -230,7 +230,7 @@ pub struct FixResult {
 }
 
 /// The bootstrap timing. Times are nanoseconds from the start.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TimingResult {
     /// Whether all components and delays are included. If false, the worst case can exceed
@@ -247,7 +247,7 @@ pub struct TimingResult {
 }
 
 /// One step of the critical path.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct PathStepResult {
     /// The event that is waited for.
@@ -261,7 +261,7 @@ pub struct PathStepResult {
 }
 
 /// The time window of an event.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct EventResult {
     /// The event.

@@ -62,7 +62,7 @@ pub mod internal {
     pub use crate::html::render as html;
     pub use crate::junit::render as junit;
     pub use crate::markdown::render as markdown;
-    pub use crate::merge::stored::{Recording, Restored, record, restore};
+    pub use crate::merge::stored::{Cached, Recording, Restored, record, restore};
     pub use crate::resolved::{Detail, Finding, Inputs, Location, Member, Report, TenantScope};
     pub use crate::sarif::render as sarif;
     pub use crate::text::headlines;

@@ -31,6 +31,8 @@ pub(crate) struct Entrypoint {
     /// In report order.
     pub findings: Vec<Finding>,
     pub timing: Option<link::Timing>,
+    /// The timing with its events, which a restored `timing` lacks.
+    pub stored_timing: Option<crate::json::TimingResult>,
     /// The number of entries in `externals`.
     pub externals: usize,
     pub unused_externals: Vec<Notice>,
@@ -154,6 +156,7 @@ impl Entrypoint {
                 .collect(),
             findings,
             timing: result.timing.clone(),
+            stored_timing: None,
             externals: result.externals,
             unused_externals: unused.map(|it| notice(&it.what, it.span)).collect(),
             suppressed: result.left_out,

@@ -5,6 +5,7 @@
 //!
 //! [`Report`]: crate::resolved::Report
 
+mod cached;
 mod record;
 mod restore;
 
@@ -15,6 +16,7 @@ use lint::internal::{Fixability, Scope};
 use lint::{Evidence, FindingSource, Severity};
 use serde::{Deserialize, Serialize};
 
+pub use cached::Cached;
 pub use record::{Recording, record};
 pub use restore::{Restored, restore};
 

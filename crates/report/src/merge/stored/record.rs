@@ -34,7 +34,8 @@ pub fn record(recording: &Recording<'_>, section: &mut ShardResult) {
     let Recording { inputs, view, .. } = recording;
     let report = Report::new(inputs);
     let mut recorder = Recorder {
-        recording,
+        paths: recording.paths,
+        redact: recording.redact,
         indices: HashMap::new(),
         run: StoredRun {
             requested_advice: view
@@ -70,14 +71,15 @@ pub fn record(recording: &Recording<'_>, section: &mut ShardResult) {
     section.run = Some(recorder.run);
 }
 
-struct Recorder<'a> {
-    recording: &'a Recording<'a>,
-    indices: HashMap<Span, usize>,
-    run: StoredRun,
+pub(super) struct Recorder<'a> {
+    pub paths: MapPath<'a>,
+    pub redact: &'a dyn Fn(&str) -> String,
+    pub indices: HashMap<Span, usize>,
+    pub run: StoredRun,
 }
 
 impl Recorder<'_> {
-    fn entrypoint(&mut self, entrypoint: &resolved::Entrypoint) -> Entrypoint {
+    pub fn entrypoint(&mut self, entrypoint: &resolved::Entrypoint) -> Entrypoint {
         self.path(&entrypoint.name());
         let versions = entrypoint.versions;
         let without_schema = entrypoint.without_schema.iter().cloned();
@@ -146,7 +148,7 @@ impl Recorder<'_> {
             self.path(&fix.file);
         }
 
-        let redact = self.recording.redact;
+        let redact = self.redact;
         let details = finding.details.iter().map(|detail| Detail {
             located: self.located(&detail.message, detail.location.as_ref()),
             component: detail.component.as_ref().map(ToString::to_string),
@@ -208,9 +210,7 @@ impl Recorder<'_> {
         let position = &mut self.run.positions[index];
         position.is_in_base |= is_in_base;
         if position.excerpt.is_none() {
-            position.excerpt = location
-                .excerpt()
-                .map(|it| it.for_storage(self.recording.redact));
+            position.excerpt = location.excerpt().map(|it| it.for_storage(self.redact));
         }
     }
 
@@ -238,7 +238,7 @@ impl Recorder<'_> {
     }
 
     fn path(&mut self, file: &str) {
-        let path = (self.recording.paths)(file);
+        let path = (self.paths)(file);
         if path != file {
             self.run.paths.insert(file.into(), path);
         }

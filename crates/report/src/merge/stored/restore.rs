@@ -124,7 +124,7 @@ fn rebuild(merged: &MergedReport, runs: &[StoredRun]) -> Option<Restored> {
     })
 }
 
-fn location(position: &Position) -> Option<Location> {
+pub(super) fn location(position: &Position) -> Option<Location> {
     (1..=MAX_NUMBER).contains(&position.line).then(|| Location {
         file: position.file.as_str().into(),
         line: position.line,
@@ -186,7 +186,7 @@ fn merged_notices(merged: &MergedReport, recorded: &[Notice]) -> Vec<Notice> {
 }
 
 /// The locations of one shard.
-struct Positions(Vec<Location>);
+pub(super) struct Positions(pub Vec<Location>);
 
 impl Positions {
     fn get(&self, at: At) -> Option<Location> {
@@ -202,7 +202,7 @@ impl Positions {
     }
 
     /// Restores an entrypoint with those deferred findings whose claims are `confirmed`.
-    fn entrypoint(
+    pub fn entrypoint(
         &self,
         stored: &Entrypoint,
         confirmed: &BTreeSet<String>,
@@ -258,6 +258,7 @@ impl Positions {
             assumed_resources: assumptions(stored.assumed_resources.iter())?,
             findings,
             timing: stored.timing.as_ref().map(timing),
+            stored_timing: None,
             externals: stored.externals,
             unused_externals: self.notices(&stored.unused_externals),
             suppressed: stored.suppressed as usize,
@@ -337,7 +338,7 @@ impl Positions {
 }
 
 /// Parses `[Kind/]namespace/name`.
-fn component_key(text: &str) -> ComponentKey {
+pub(super) fn component_key(text: &str) -> ComponentKey {
     let with_kind = text.split_once('/').and_then(|(kind, rest)| {
         Some((ComponentKind::from_name(kind)?, rest)).filter(|_| rest.contains('/'))
     });
