@@ -31,6 +31,7 @@ pub use crate::project::{is_root, root_around};
 pub use crate::render::manifests::{read as decode_manifest, skipped_files};
 pub use crate::render::network::defer_downloads;
 pub use crate::render::snapshot::format_location;
+pub use crate::reuse::{Reuse, all_entrypoints};
 pub use crate::review::generators::{Generated, generated_from};
 pub use crate::review::history::{
     base_has_moved, base_of_push, git_paths, git_prefix, is_contained_in, is_in_fleet, is_own_base,

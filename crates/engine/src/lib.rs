@@ -39,6 +39,7 @@ mod packages;
 mod pool;
 mod project;
 mod render;
+mod reuse;
 mod review;
 mod shard;
 mod updates;

@@ -168,6 +168,15 @@ impl Account {
         let outcomes = analysis.graphs().iter().zip(analysis.results());
 
         for (compared, (graph, result)) in reviewed.analysed.entrypoints().zip(outcomes) {
+            // Its graph has no base, so all its needs would look new.
+            if reviewed
+                .analysed
+                .unreached
+                .contains(&compared.head.entrypoint)
+            {
+                continue;
+            }
+
             let linked = graph.linked();
             let cluster = self.cluster(&compared.head.entrypoint);
 
@@ -208,12 +217,12 @@ impl Account {
     /// Adds the notices about hosts. They concern the whole run, so only one entrypoint gets them.
     fn add_fetch_notices(&mut self, comparison: &Comparison) {
         let head = comparison.head();
-        let Some(first) = head.entrypoints().first() else {
+        let Some(&first) = crate::reuse::all_entrypoints(head).first() else {
             return;
         };
 
         let notices = head.fetch_notices().iter().map(ToString::to_string);
-        self.cluster(&first.entrypoint).notices.extend(notices);
+        self.cluster(first).notices.extend(notices);
     }
 
     fn add_arrival(&mut self, arrival: &Arrival) {

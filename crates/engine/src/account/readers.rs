@@ -161,6 +161,16 @@ impl Unrendered {
         files
     }
 
+    /// Iterates over the files that the readers in an entrypoint list.
+    pub fn listed_in(&self, entrypoint: &str) -> impl Iterator<Item = &EcoString> {
+        let is_own =
+            move |(index, _): &(usize, Certainty)| self.readers[*index].entrypoint == entrypoint;
+        self.listed
+            .iter()
+            .filter(move |(_, readers)| readers.iter().any(is_own))
+            .map(|(path, _)| path)
+    }
+
     /// Whether a rendered build reads this very file.
     pub(super) fn is_rendered(&self, path: &str) -> bool {
         self.rendered.contains_key(path)

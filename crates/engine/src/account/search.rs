@@ -433,7 +433,7 @@ impl Search<'_> {
     fn is_covered(&self, entrypoint: &EcoString, is_configured: bool) -> bool {
         let shard = self.snapshot.shard();
         let is_in_shard = shard.is_some_and(|shard| shard.entrypoints.contains(entrypoint));
-        if is_in_shard || self.snapshot.entrypoint(entrypoint).is_some() {
+        if is_in_shard || crate::reuse::all_entrypoints(self.snapshot).contains(&entrypoint) {
             return true;
         }
 

@@ -43,13 +43,15 @@ pub(super) fn record(reviewed: &Reviewed<'_>, account: &mut Account) -> Result<(
         account.others.push(gap);
     }
 
-    let cluster = reviewed.comparison.head().entrypoints().first();
+    let cluster = crate::reuse::all_entrypoints(reviewed.comparison.head())
+        .first()
+        .copied();
     if let (Some(cluster), [first, others @ ..]) = (cluster, &harmless[..]) {
         let more = match others.len() {
             0 => String::new(),
             count => format!(" and {count} more"),
         };
-        account.cluster(&cluster.entrypoint).notices.push(format!(
+        account.cluster(cluster).notices.push(format!(
             "Git objects are missing or corrupt, but no build reads them: `{first}`{more}"
         ));
     }

@@ -46,7 +46,8 @@ impl Analysis {
             rule.severity == Severity::Error && level.is_some_and(|level| level != Level::Error)
         };
         self.results[index].left_out > 0
-            || self.has_suppressed[index]
+            || self.used[index].ignores.contains(&true)
+            || !self.used[index].comments.is_empty()
             || config.extensions.is_rebuild_advisory()
             || lint::RULES.iter().any(is_lowered)
     }

@@ -121,6 +121,11 @@ impl Focus {
         move |finding| subjects.include(finding)
     }
 
+    /// Whether all findings are reported.
+    pub fn is_whole(&self) -> bool {
+        self.paths.is_empty()
+    }
+
     /// Whether only some findings of an entrypoint are reported.
     pub fn narrows(&self, entrypoint: &str) -> bool {
         self.is_tenant || self.entrypoints.contains(entrypoint)

@@ -72,12 +72,6 @@ impl Snapshot {
         self.link(validations.collect(), durations, &[])
     }
 
-    /// Validates the objects of each entrypoint.
-    pub(crate) fn validate_all(&self, control: &Control) -> Vec<Validation> {
-        let validate = |entrypoint| validation::run(self, entrypoint, control);
-        pool::install(|| self.entrypoints().par_iter().map(validate).collect())
-    }
-
     /// Links each entrypoint, for a cluster that has applied its entry in `bases` if it has one.
     /// Its validation runs beside the first steps.
     pub(crate) fn link<V: FnOnce() -> Validation + Send>(
@@ -100,7 +94,7 @@ impl Snapshot {
         }))
     }
 
-    fn link_one(
+    pub(crate) fn link_one(
         &self,
         index: usize,
         validation: impl FnOnce() -> Validation + Send,

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use std::{env, fs, thread};
@@ -56,7 +57,10 @@ impl Program {
 
 /// The standard output of earlier runs, by their command, files and standard input.
 #[derive(Default)]
-pub(crate) struct Reports(Mutex<HashMap<Input, (String, Lease)>>);
+pub(crate) struct Reports {
+    reports: Mutex<HashMap<Input, (String, Lease)>>,
+    has_failed: AtomicBool,
+}
 
 type Input = (String, Vec<(&'static str, String)>, String);
 
@@ -85,10 +89,16 @@ impl Reports {
         }
 
         let report = execute(&program, invocation, TIMEOUT, &control.cancellation)
+            .inspect_err(|_| self.has_failed.store(true, Ordering::Relaxed))
             .map_err(|error| format!("`kyverno apply` failed: {error}"))?;
         self.lock()
             .insert(input, (report.clone(), Lease::default()));
         Ok(report)
+    }
+
+    /// Whether a run of the program has failed, which the next may not.
+    pub fn has_failed(&self) -> bool {
+        self.has_failed.load(Ordering::Relaxed)
     }
 
     pub fn evict(&self, extension: u8) {
@@ -101,7 +111,7 @@ impl Reports {
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<Input, (String, Lease)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -81,8 +81,8 @@ pub struct Analysis {
     /// The effects of the edits, for the merge of shards.
     pub(crate) edit_evidence: crate::shard::EditEvidence,
     pub(crate) rules: Selection,
-    /// Per entrypoint, whether a comment or an `ignore` entry has removed a finding.
-    pub(crate) has_suppressed: Vec<bool>,
+    /// Per entrypoint, the comments and `ignore` entries that have removed a finding.
+    pub(crate) used: Vec<UsedSuppressions>,
     /// Per entrypoint, the findings that suppressions have removed, until a comparison takes them.
     pub(crate) suppressed: Vec<Vec<Suppressed>>,
     /// The suppressed findings that the base revision does not have.
@@ -161,7 +161,8 @@ impl Snapshot {
             rejected.push(outcome.rejected);
         }
 
-        let mut notices = notices::collect(self, &options.rules, &used, control.today);
+        let all_used = [&used[..], &self.used_elsewhere].concat();
+        let mut notices = notices::collect(self, &options.rules, &all_used, control.today);
         notices.extend_from_slice(self.notices());
         notices.extend(self.fetch_notices().iter().map(|message| Notice {
             message: message.clone(),
@@ -186,15 +187,20 @@ impl Snapshot {
             new_suppressed: Vec::new(),
             edit_evidence: Default::default(),
             rules: options.rules.clone(),
-            has_suppressed: used
-                .iter()
-                .map(|it| it.ignores.contains(&true) || !it.comments.is_empty())
-                .collect(),
+            used,
         }
     }
 }
 
 impl Analysis {
+    /// Inserts an entrypoint of the head into the analysis of the base, in which it is the same.
+    pub(crate) fn insert_from(&mut self, index: usize, head: &Analysis, head_index: usize) {
+        self.graphs.insert(index, head.graphs[head_index].clone());
+        self.results.insert(index, head.results[head_index].clone());
+        self.suppressed
+            .insert(index, head.suppressed[head_index].clone());
+    }
+
     /// Groups similar findings, and completes the results.
     pub(crate) fn group(&mut self) {
         for result in &mut self.results {

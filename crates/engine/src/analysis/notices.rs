@@ -10,6 +10,7 @@ use lint::{Notice, Selection};
 use crate::Snapshot;
 
 /// The suppressions that matched a finding of one entrypoint.
+#[derive(Clone)]
 pub(crate) struct UsedSuppressions {
     /// Whether each entry of `ignore` matched.
     pub ignores: Vec<bool>,

@@ -14,8 +14,9 @@ pub(crate) fn run(
 ) -> Validation {
     let (configs, cache) = (snapshot.configs(), snapshot.cache());
     let config = configs.of(&entrypoint.entrypoint);
-    let (store, name) = (cache.store_of_first_run(), &entrypoint.entrypoint);
-    let proofs = store.map(|store| Proofs::new(store.read_proofs(name)));
+    let store = cache.store_of_first_run();
+    let key = format!("valid objects of {}", entrypoint.entrypoint);
+    let proofs = store.map(|store| Proofs::new(store.read_record(key.as_bytes())));
     let reuse = Reuse {
         cache: &cache.validation,
         summaries: &cache.summaries,
@@ -30,7 +31,7 @@ pub(crate) fn run(
         &|| control.cancellation.is_stopped(),
     );
     if let (Some(store), Some(updated)) = (store, proofs.and_then(Proofs::updated)) {
-        store.write_proofs(name, &updated);
+        store.write_record(key.as_bytes(), &updated);
     }
 
     lint::unblock_suppressed(

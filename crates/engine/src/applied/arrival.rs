@@ -24,6 +24,10 @@ pub struct Arrival {
     /// The components whose changes do not.
     waiting: BTreeMap<Name, Wait>,
     pub(crate) remarks: Remarks,
+    /// Whether the change concerns a component that has not applied the base.
+    pub has_looked_back: bool,
+    /// The entrypoints with a stopped Kustomization in the base, and whether one defines others.
+    pub(crate) stopped: BTreeMap<ecow::EcoString, bool>,
 }
 
 /// The reason why the changes of a component do not arrive.
@@ -66,6 +70,8 @@ impl Arrival {
         };
         let waiting = change.waiting();
         Arrival {
+            has_looked_back: !backlog.behind.is_empty(),
+            stopped: backlog.stopped_entrypoints(),
             remarks: Remarks::new(&change, &waiting, views, committed),
             waiting,
         }

@@ -208,8 +208,7 @@ impl Backlog {
         ));
 
         let unread_anywhere = LazyCell::new(|| self.edits_unread_manifest(None, base));
-        let nested = running.names().filter(|it| !it.key.kind.installs_chart());
-        let parents = BTreeSet::from_iter(nested.filter_map(|it| running.parent(it)));
+        let parents = self.parents();
 
         let mut selected = BTreeSet::new();
         for name in stops.keys().filter(|it| !self.behind.contains_key(it)) {
@@ -272,18 +271,30 @@ impl Backlog {
                 .flat_map(|it| it.read()),
         );
 
-        let is_yaml = |path: &str| path.ends_with(".yaml") || path.ends_with(".yml");
-        let mut unread = self
-            .changed
+        self.changed
             .iter()
-            .filter(|path| is_yaml(path) && !read.contains(*path));
-        unread.any(|path| {
-            let Ok(bytes) = base.project.tree().read(path) else {
-                return false;
-            };
-            crate::review::is_kustomization(path)
-                || !super::unbuilt::parse_objects(&bytes).is_empty()
-        })
+            .any(|path| !read.contains(path) && is_manifest(base.project.tree(), path))
+    }
+
+    /// Returns the components that are known to define Kustomizations.
+    fn parents(&self) -> BTreeSet<Name> {
+        let nested = self
+            .running
+            .names()
+            .filter(|it| !it.key.kind.installs_chart());
+        nested.filter_map(|it| self.running.parent(it)).collect()
+    }
+
+    /// Returns the entrypoints in which a stopped component may have dropped a child, each with
+    /// whether that is one of [`Backlog::parents`].
+    pub fn stopped_entrypoints(&self) -> BTreeMap<EcoString, bool> {
+        let (parents, mut found) = (self.parents(), BTreeMap::<_, bool>::new());
+        for name in self.stops.base.keys() {
+            if parents.contains(name) || !name.key.kind.installs_chart() {
+                *found.entry(name.entrypoint.clone()).or_default() |= parents.contains(name);
+            }
+        }
+        found
     }
 
     fn inventory(&self, history: &mut History<'_>, name: &Name, stop: &Stop) -> Option<Inventory> {
@@ -396,4 +407,13 @@ impl Backlog {
         self.running.reads_any(name, &self.changed)
             || self.committed.head.reads_any(name, &self.changed)
     }
+}
+
+/// Whether a file is a kustomization file, or has objects.
+pub(crate) fn is_manifest(tree: &vfs::Tree, path: &str) -> bool {
+    (path.ends_with(".yaml") || path.ends_with(".yml"))
+        && tree.read(path).is_ok_and(|bytes| {
+            crate::review::is_kustomization(path)
+                || !super::unbuilt::parse_objects(&bytes).is_empty()
+        })
 }

@@ -30,6 +30,7 @@ mod views;
 use transition::internal::Sides;
 
 pub use arrival::Arrival;
+pub(crate) use backlog::is_manifest;
 pub use views::{Analysed, Views};
 
 use self::backlog::Backlog;
@@ -49,11 +50,11 @@ pub fn compare_applied(
     touches_all: bool,
 ) -> Result<(Views, Arrival), Error> {
     let revisions = head.render_both(base, render_options)?;
-    let committed = Views::new(
-        Comparison::complete(revisions.clone())?,
-        options,
-        touches_all,
-    );
+    let mut comparison = Comparison::complete(revisions.clone())?;
+    if let Some(reuse) = &render_options.reuse {
+        comparison.unreached = reuse.unreached(&comparison);
+    }
+    let committed = Views::new(comparison, options, touches_all);
 
     let control = options.control();
     let backlog = Backlog::find(&revisions, &committed, &control)?;

@@ -3,9 +3,11 @@
 use std::collections::BTreeSet;
 
 use lint::Notice;
+use rayon::prelude::*;
 use transition::internal::Sides;
 
 use super::status::{self, Earlier};
+use crate::analysis::validation;
 use crate::analysis::{Base, Control};
 use crate::{Analysis, AnalysisOptions, Comparison, DependencyGraph, pool, review};
 
@@ -53,29 +55,78 @@ impl Comparison {
             ..options.control()
         };
 
-        // The head is linked against the graph of the base; the other steps overlap.
-        let (old_graphs, validations) = pool::install(|| {
-            rayon::join(
-                || self.base.graphs_for(options),
-                || self.head.validate_all(control),
-            )
-        });
-        let bases = self.bases(&old_graphs);
+        // An entrypoint that the change does not reach has one graph, and is checked once.
+        let durations = options.observations.durations();
+        let is_reached = |it: &model::RenderedEntrypoint| !self.unreached.contains(&it.entrypoint);
+        let link_base = |(index, old)| {
+            let mut pairings = self.pairings.iter();
+            let (snapshot, index) = match pairings.position(|it| it.base_index == Some(index)) {
+                Some(in_head) if !is_reached(old) => (&self.head, in_head),
+                _ => (&self.base, index),
+            };
+            let validate = || validation::run(snapshot, &snapshot.entrypoints()[index], control);
+            snapshot.link_one(index, validate, durations, &[])
+        };
+        let validate_head =
+            |new| is_reached(new).then(|| validation::run(&self.head, new, control));
 
-        let (base, mut head) = pool::install(|| {
+        // The head is linked against the graph of the base; the other steps overlap.
+        let (old_graphs, validations): (Vec<_>, Vec<_>) = pool::install(|| {
             rayon::join(
                 || {
                     self.base
-                        .analyse_after(old_graphs.clone(), &[], options, control)
+                        .entrypoints()
+                        .par_iter()
+                        .enumerate()
+                        .map(link_base)
+                        .collect()
                 },
                 || {
-                    let durations = options.observations.durations();
-                    let validations = validations.into_iter().map(|done| || done).collect();
-                    let graphs = self.head.link(validations, durations, &bases);
+                    self.head
+                        .entrypoints()
+                        .par_iter()
+                        .map(validate_head)
+                        .collect()
+                },
+            )
+        });
+        let bases = self.bases(&old_graphs);
+        let link_head = |(index, validation): (usize, Option<_>)| match validation {
+            Some(done) => Some(self.head.link_one(index, || done, durations, &bases)),
+            None => bases[index].map(|(graph, _)| graph.clone()),
+        };
+
+        let reached = Vec::from_iter(
+            old_graphs
+                .iter()
+                .filter(|it| is_reached(it.entrypoint()))
+                .cloned(),
+        );
+        let (mut base, mut head) = pool::install(|| {
+            rayon::join(
+                || self.base.analyse_after(reached, &[], options, control),
+                || {
+                    let graphs = validations
+                        .into_par_iter()
+                        .enumerate()
+                        .filter_map(link_head)
+                        .collect();
                     self.head.analyse_after(graphs, &bases, options, control)
                 },
             )
         });
+
+        for (index, old) in self.base.entrypoints().iter().enumerate() {
+            if !is_reached(old)
+                && let Some(in_head) = self
+                    .pairings
+                    .iter()
+                    .position(|it| it.base_index == Some(index))
+            {
+                base.insert_from(index, &head, in_head);
+            }
+        }
+
         head.new_assumptions = new_assumptions(&head, &bases);
 
         Sides { base, head }

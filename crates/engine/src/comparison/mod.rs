@@ -44,6 +44,8 @@ pub struct Comparison {
     pub(crate) resumed: Option<Arc<Comparison>>,
     /// The same comparison with the objects that newly failing builds lack, if there are any.
     unbroken: Option<Arc<Comparison>>,
+    /// The entrypoints that are known to have the same inputs in both revisions.
+    pub(crate) unreached: std::collections::BTreeSet<ecow::EcoString>,
     /// The effects of the edits, for the merge of shards.
     edit_evidence: crate::shard::EditEvidence,
 }
@@ -88,6 +90,7 @@ impl Project {
         if let Some(network) = &mut options.network {
             network.earlier.clone_from(&head.options.fetcher);
         }
+        options.fetcher = None;
         let base = base.as_base_of(self, &mut options.entrypoints);
         let base = Revision::render(base, options)?;
         adopted::forget_deleted(&base.snapshot, &mut head)?;
@@ -312,6 +315,7 @@ impl Comparison {
             trees: trees.map(|trees| Arc::new(AssertUnwindSafe(trees.map(Tree::clone)))),
             resumed: None,
             unbroken: None,
+            unreached: Default::default(),
             edit_evidence: Default::default(),
         }
     }

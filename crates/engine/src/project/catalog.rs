@@ -123,36 +123,48 @@ fn outside_tree(tree: &Tree, root: &Path) -> Vec<(String, String)> {
 }
 
 /// Reports the entries that can match nothing. A misspelt kind shows only if `repository` has all
-/// entrypoints.
+/// entrypoints, except those whose kinds are in `skipped`.
 pub(crate) fn ineffective_entries(
     tree: &Tree,
     catalog: &Catalog,
     repository: Option<&Repository>,
+    skipped: &[(String, String)],
 ) -> Vec<Notice> {
     if tree.probe(DIRECTORY).is_none() {
         return Vec::new();
     }
 
-    let mut kinds = BTreeSet::new();
-    let entrypoints = repository.iter().flat_map(|it| &it.worlds);
-    for component in entrypoints.flat_map(|rendered| &rendered.components) {
-        for object in component.objects() {
-            kinds.insert((
-                object.identity.group.as_str(),
-                object.identity.kind.as_str(),
-            ));
-            if object.identity.kind == "CustomResourceDefinition" {
-                let group = object.node.str_at(&["spec", "group"]);
-                kinds.extend(group.zip(object.node.str_at(&["spec", "names", "kind"])));
-            }
-        }
+    let mut all = BTreeSet::new();
+    if let Some(repository) = repository {
+        all.extend(repository.worlds.iter().flat_map(kinds));
+        all.extend(
+            skipped
+                .iter()
+                .map(|(group, kind)| (group.as_str(), kind.as_str())),
+        );
     }
 
-    let messages = catalog.ineffective_entries(&kinds).into_iter();
+    let messages = catalog.ineffective_entries(&all).into_iter();
     messages
         .map(|message| Notice {
             message,
             span: None,
         })
         .collect()
+}
+
+/// Returns the groups and kinds that an entrypoint uses or defines.
+pub(crate) fn kinds(rendered: &model::RenderedEntrypoint) -> BTreeSet<(&str, &str)> {
+    let mut kinds = BTreeSet::new();
+    for object in rendered.components.iter().flat_map(|it| it.objects()) {
+        kinds.insert((
+            object.identity.group.as_str(),
+            object.identity.kind.as_str(),
+        ));
+        if object.identity.kind == "CustomResourceDefinition" {
+            let group = object.node.str_at(&["spec", "group"]);
+            kinds.extend(group.zip(object.node.str_at(&["spec", "names", "kind"])));
+        }
+    }
+    kinds
 }

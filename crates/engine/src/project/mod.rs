@@ -399,7 +399,7 @@ impl Project {
         }
     }
 
-    fn kyverno(&self) -> Program {
+    pub(crate) fn kyverno(&self) -> Program {
         let command = self.config.extensions.kyverno.command.as_ref();
         let command = command.filter(|command| !command.is_empty());
         Program::new(command, &self.allowed_programs)

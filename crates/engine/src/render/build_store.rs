@@ -30,21 +30,16 @@ impl DiskStore {
         })
     }
 
-    /// Returns the record of an entrypoint's valid objects; empty if there is none.
-    pub fn read_proofs(&self, entrypoint: &str) -> Vec<u8> {
-        let stored = self.records.read(&self.proofs_key(entrypoint));
-        stored.unwrap_or_default()
+    /// Returns a record about builds; empty if there is none.
+    pub fn read_record(&self, key: &[u8]) -> Vec<u8> {
+        self.records.read(&self.qualify(key)).unwrap_or_default()
     }
 
-    pub fn write_proofs(&self, entrypoint: &str, proofs: &[u8]) {
+    pub fn write_record(&self, key: &[u8], record: &[u8]) {
         // A read-only or full disk must not affect the run.
-        if let Ok(1) = self.records.reserve([proofs.len()].into_iter()) {
-            let _ = self.records.write(&self.proofs_key(entrypoint), proofs);
+        if let Ok(1) = self.records.reserve([record.len()].into_iter()) {
+            let _ = self.records.write(&self.qualify(key), record);
         }
-    }
-
-    fn proofs_key(&self, entrypoint: &str) -> Vec<u8> {
-        self.qualify(format!("valid objects of {entrypoint}").as_bytes())
     }
 
     fn qualify(&self, key: &[u8]) -> Vec<u8> {
@@ -69,7 +64,7 @@ impl BuildStore for DiskStore {
 
 /// Returns bytes that differ between builds of a program: its size, and the linker's build ID or
 /// else its modification time. Hashing the whole file would take longer than loading the builds.
-fn identify(program: File) -> Option<Vec<u8>> {
+pub(crate) fn identify(program: File) -> Option<Vec<u8>> {
     let metadata = program.metadata().ok()?;
     let mut head = Vec::new();
     program.take(4096).read_to_end(&mut head).ok()?;

@@ -31,7 +31,7 @@ pub(crate) struct Results {
     pub kyverno: kyverno::Reports,
     pub summaries: Arc<Summaries>,
     pub mirror_files: Arc<MirrorFiles>,
-    store: Option<Arc<DiskStore>>,
+    pub store: Option<Arc<DiskStore>>,
     /// Whether a render has finished since the cache last aged.
     has_rendered: AtomicBool,
     has_aged: AtomicBool,

@@ -4,15 +4,21 @@
 
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use ecow::EcoString;
 use model::internal::Lease;
 use vfs::{Backend, DirEntry, Error, Kind, Tree};
 
+use crate::reuse::frozen::{Memo, freeze};
+
 /// The files that were read, by their paths on disk.
 #[derive(Default)]
-pub(crate) struct MirrorFiles(Mutex<HashMap<PathBuf, File>>);
+pub(crate) struct MirrorFiles {
+    files: Mutex<HashMap<PathBuf, File>>,
+    /// Once it is set, each directory keeps the contents that it is first read with.
+    frozen: OnceLock<Memo<PathBuf, Tree>>,
+}
 
 struct File {
     stamp: Stamp,
@@ -26,11 +32,19 @@ type Stamp = (u64, u64, u64, i64, i64);
 impl MirrorFiles {
     /// Wraps the tree of a directory on disk.
     pub fn wrap(self: &Arc<Self>, tree: Tree, directory: PathBuf) -> Tree {
+        if let Some(frozen) = self.frozen.get() {
+            return frozen.get(directory, || freeze(tree));
+        }
         Tree::new(Remembering {
             tree,
             directory,
             files: self.clone(),
         })
+    }
+
+    /// Ignores all later changes on disk.
+    pub fn freeze(&self) {
+        self.frozen.get_or_init(Memo::default);
     }
 
     /// Frees the files whose [`Lease`] ends.
@@ -39,7 +53,7 @@ impl MirrorFiles {
     }
 
     fn lock(&self) -> MutexGuard<'_, HashMap<PathBuf, File>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.files.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -63,6 +63,11 @@ pub struct RenderOptions<'a> {
     /// Makes [`Project::compare`] fill in what a revision cannot render, for a review.
     #[doc(hidden)]
     pub is_review: bool,
+    /// Lets a command that runs once skip the entrypoints whose results are stored.
+    #[doc(hidden)]
+    pub reuses_results: bool,
+    /// The entrypoints to skip.
+    pub(crate) reuse: Option<crate::reuse::Reuse>,
     /// The objects of components that cannot be built.
     pub(crate) stand_ins: flux::internal::StandIns,
     /// The recorded Kustomizations and sources that the change deletes, each with its entrypoint.
@@ -163,10 +168,12 @@ impl Project {
             .map(|(path, _)| (path.clone(), self.render_settings(&configs, Some(path))))
             .collect();
 
-        let (mut charts, mut files) = Default::default();
+        let (mut charts, mut files): (_, flux::internal::FileLog) = Default::default();
         let unstored = flux::internal::Unstored::default();
+        let reuse = options.reuse.as_ref().filter(|_| unconfirmed.is_empty());
+        let skipped = reuse.map(|it| it.shares());
         let walk = flux::internal::WalkOptions {
-            skipped: None,
+            skipped: skipped.as_ref(),
             controller_args: args,
             directories: &selection.directories,
             progress,
@@ -200,7 +207,13 @@ impl Project {
                 (repository, charts, files) =
                     flux::internal::render_with(tree, source_map, &settings, walk);
                 for config in configs.iter_mut() {
+                    let declared = config.externals.len();
                     packages::declare_awaited(&repository, &mut config.externals);
+
+                    // What one entrypoint awaits is declared for all, so none can be skipped.
+                    if config.externals.len() != declared {
+                        files.footprints.iter_mut().for_each(|it| it.context = None);
+                    }
                 }
                 (repository, Packages::default())
             }),
@@ -248,7 +261,7 @@ impl Project {
 
         let is_empty = match &shard {
             Some(shard) => shard.entrypoints.is_empty(),
-            None => repository.worlds.is_empty(),
+            None => repository.worlds.is_empty() && files.footprints.is_empty(),
         };
         if is_empty && !self.is_base {
             self.require_objects()?;
@@ -264,10 +277,15 @@ impl Project {
             self.tree(),
             directory,
         ));
+        let skipped_kinds = files
+            .footprints
+            .iter()
+            .filter_map(|it| Some(reuse?.kinds(&it.entrypoint)));
         notices.extend(crate::project::catalog::ineffective_entries(
             self.tree(),
             &catalog,
             (!settings.partial && shard.is_none()).then_some(&repository),
+            &Vec::from_iter(skipped_kinds).concat(),
         ));
 
         if shard.is_none() {

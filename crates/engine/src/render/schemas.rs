@@ -19,7 +19,22 @@ enum Catalog<'a> {
     Url(String, Option<&'a Fetcher>),
 }
 
-impl Catalog<'_> {
+impl<'a> Catalog<'a> {
+    fn open(
+        project: &Project,
+        location: &config::Spanned<String>,
+        fetcher: Option<&'a Fetcher>,
+    ) -> Result<Self, Error> {
+        if !network::is_url(location) {
+            return settings::configured_tree(project, location, location.span)
+                .map(Catalog::Directory);
+        }
+        let url = network::url_rewrites(project)
+            .rewrite(location)
+            .into_owned();
+        Ok(Catalog::Url(url, fetcher))
+    }
+
     /// Returns a valid schema, or `None` if the catalog has no such file.
     fn read(&self, path: &str) -> Result<Option<Arc<str>>, String> {
         let bytes = match self {
@@ -48,16 +63,7 @@ pub(crate) fn load(
 ) -> Result<Vec<Notice>, Error> {
     let mut notices = Vec::new();
     for location in &project.config().schemas {
-        let catalog = if network::is_url(location) {
-            Catalog::Url(
-                network::url_rewrites(project)
-                    .rewrite(location)
-                    .into_owned(),
-                fetcher,
-            )
-        } else {
-            Catalog::Directory(settings::configured_tree(project, location, location.span)?)
-        };
+        let catalog = Catalog::open(project, location, fetcher)?;
 
         let missing = entrypoints.iter().flat_map(validation::missing_schemas);
         let paths: BTreeSet<_> = missing
@@ -93,4 +99,32 @@ pub(crate) fn load(
     }
 
     Ok(notices)
+}
+
+/// Returns the paths of the schemas that [`load`] has found or missed for an entrypoint.
+pub(crate) fn paths_of(rendered: &RenderedEntrypoint) -> Vec<String> {
+    let missing = validation::missing_schemas(rendered).into_iter();
+    let missing = missing.filter_map(|kind| schema::catalog_path(&kind.api_version, &kind.kind));
+    missing
+        .chain(rendered.community_schemas.keys().cloned())
+        .collect()
+}
+
+/// Returns a schema from the first catalog that has it, or else an empty text. Returns `None` if
+/// [`load`] would report a failure.
+pub(crate) fn text_of(
+    project: &Project,
+    fetcher: Option<&Fetcher>,
+    path: &str,
+) -> Option<Arc<str>> {
+    for location in &project.config().schemas {
+        if let Some(text) = Catalog::open(project, location, fetcher)
+            .ok()?
+            .read(path)
+            .ok()?
+        {
+            return Some(text);
+        }
+    }
+    Some(Arc::default())
 }

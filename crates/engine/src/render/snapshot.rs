@@ -6,7 +6,8 @@ use std::sync::Arc;
 use config::Config;
 use ecow::EcoString;
 use flux::internal::{
-    Charts, ComponentFiles, EarlierBuild, FileLog, LiveReleases, Probe, with_new_addresses,
+    Charts, ComponentFiles, EarlierBuild, FileLog, Footprint, LiveReleases, Probe,
+    with_new_addresses,
 };
 use link::internal::Catalog;
 use lint::{Notice, Redactor};
@@ -14,6 +15,7 @@ use model::{Component, ComponentId, RenderedEntrypoint, Repository};
 use source::Statistics;
 use yaml::{SourceMap, Span};
 
+use crate::analysis::notices::UsedSuppressions;
 use crate::render::cache::Results;
 use crate::render::configs::Configs;
 use crate::{Packages, ShardInfo};
@@ -29,6 +31,8 @@ pub struct Snapshot {
     live_releases: Arc<AssertUnwindSafe<LiveReleases>>,
     catalog: Catalog,
     fetch_notices: Arc<[EcoString]>,
+    /// The suppressions that the skipped entrypoints use.
+    pub(crate) used_elsewhere: Arc<[UsedSuppressions]>,
 }
 
 #[derive(Clone)]
@@ -78,12 +82,20 @@ impl Snapshot {
             live_releases: Arc::default(),
             catalog: Catalog::default(),
             fetch_notices: Arc::default(),
+            used_elsewhere: Arc::default(),
         }
     }
 
     pub(crate) fn with_fetch_notices(self, notices: Vec<EcoString>) -> Self {
         Snapshot {
             fetch_notices: notices.into(),
+            ..self
+        }
+    }
+
+    pub(crate) fn with_used_suppressions(self, used_elsewhere: Arc<[UsedSuppressions]>) -> Self {
+        Snapshot {
+            used_elsewhere,
             ..self
         }
     }
@@ -156,6 +168,22 @@ impl Snapshot {
     /// Returns the source and the recorded reads of a component.
     pub(crate) fn files(&self, entrypoint: &str, id: ComponentId) -> Option<&ComponentFiles> {
         self.builds.0.1.of(entrypoint, id)
+    }
+
+    /// Whether any build has read a file.
+    pub(crate) fn reads(&self, path: &str) -> bool {
+        self.builds.0.1.reads(path)
+    }
+
+    /// Returns the footprints of the rendered and the skipped entrypoints, if they were recorded.
+    pub(crate) fn footprints(&self) -> &[Footprint] {
+        &self.builds.0.1.footprints
+    }
+
+    pub(crate) fn footprint(&self, entrypoint: &str) -> Option<&Footprint> {
+        self.footprints()
+            .iter()
+            .find(|it| it.entrypoint == entrypoint)
     }
 
     /// Returns the build of a component, so that a later revision can use it.

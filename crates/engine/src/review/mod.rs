@@ -7,7 +7,7 @@ pub(crate) mod generators;
 pub(crate) mod history;
 mod patched;
 mod placement;
-mod quote;
+pub(crate) mod quote;
 mod resumed;
 mod secret_values;
 mod unavailable;

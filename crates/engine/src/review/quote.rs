@@ -99,7 +99,7 @@ impl<'a> Quoter<'a> {
 
 /// Returns the values of a component's Secrets that come from Helm values, variables or whole files.
 /// The redactor recognises the others.
-fn unrecognised_values(component: &Component) -> impl Iterator<Item = String> {
+pub(crate) fn unrecognised_values(component: &Component) -> impl Iterator<Item = String> {
     let is_derived =
         component.release().is_some() || component.field(&["spec", "postBuild"]).is_some();
     component

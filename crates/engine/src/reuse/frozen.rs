@@ -1,0 +1,81 @@
+//! A tree that does not notice later edits on disk.
+//!
+//! Otherwise a file that is saved during a run could be rendered with one content, and the result
+//! be stored under another.
+
+use std::collections::HashMap;
+use std::hash::Hash;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use ecow::EcoString;
+use vfs::internal::{GitView, ObjectId};
+use vfs::{Backend, DirEntry, Error, Kind, Tree};
+
+/// A table in which the first value of each key stays.
+pub(crate) struct Memo<K, V>(Mutex<HashMap<K, V>>);
+
+impl<K, V> Default for Memo<K, V> {
+    fn default() -> Self {
+        Memo(Mutex::default())
+    }
+}
+
+impl<K: Eq + Hash, V: Clone> Memo<K, V> {
+    /// Returns the value of a key. `compute` runs without the lock, so it may use the table.
+    pub fn get(&self, key: K, compute: impl FnOnce() -> V) -> V {
+        let lock = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = lock().get(&key) {
+            return known.clone();
+        }
+
+        let value = compute();
+        lock().entry(key).or_insert(value).clone()
+    }
+}
+
+pub(crate) fn freeze(tree: Tree) -> Tree {
+    Tree::new(Frozen {
+        view: vfs::Recorder::new(tree.clone()),
+        tree,
+        files: Memo::default(),
+        directories: Memo::default(),
+    })
+}
+
+struct Frozen {
+    tree: Tree,
+    /// Provides the Git metadata of `tree`, which only a backend exposes.
+    view: vfs::Recorder,
+    files: Memo<EcoString, Result<Arc<[u8]>, Error>>,
+    directories: Memo<EcoString, Result<Vec<DirEntry>, Error>>,
+}
+
+impl Backend for Frozen {
+    fn read(&self, path: &str) -> Result<Arc<[u8]>, Error> {
+        self.files.get(path.into(), || self.tree.read(path))
+    }
+
+    fn list(&self, path: &str) -> Result<Vec<DirEntry>, Error> {
+        self.directories.get(path.into(), || self.tree.list(path))
+    }
+
+    fn probe(&self, path: &str) -> Option<Kind> {
+        self.tree.probe(path)
+    }
+
+    fn real(&self, path: &str) -> EcoString {
+        self.tree.real(path)
+    }
+
+    fn origin(&self, path: &str) -> EcoString {
+        self.tree.origin(path)
+    }
+
+    fn git_object(&self, path: &str) -> Option<ObjectId> {
+        vfs::internal::object_id(&self.tree, path)
+    }
+
+    fn git_view(&self) -> Option<GitView<'_>> {
+        self.view.git_view()
+    }
+}
