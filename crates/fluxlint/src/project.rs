@@ -163,7 +163,16 @@ pub fn render(
     options: RenderOptions<'_>,
     quiet: bool,
 ) -> Result<Snapshot, Error> {
-    let snapshot = with_progress(options, quiet, |options| project.render(options))?;
+    render_with(options, quiet, |options| project.render(options))
+}
+
+/// Like [`render`], with another way to get the snapshot.
+pub fn render_with(
+    options: RenderOptions<'_>,
+    quiet: bool,
+    render: impl FnOnce(&RenderOptions<'_>) -> Result<Snapshot, Error>,
+) -> Result<Snapshot, Error> {
+    let snapshot = with_progress(options, quiet, render)?;
     output::protect(&snapshot);
     if let (Some(statistics), false) = (snapshot.fetch_statistics(), quiet) {
         print_downloads(statistics);
@@ -252,4 +261,16 @@ fn print_downloads(statistics: &Statistics) {
         }
     }
     anstream::eprintln!("{}", parts.join(", "));
+}
+
+/// Prints how many entrypoints a snapshot has skipped, if `FLUXLINT_CACHE_STATS` is set.
+pub fn print_reuse(snapshot: &Snapshot) {
+    if std::env::var_os("FLUXLINT_CACHE_STATS").is_some() {
+        let all = engine::internal::all_entrypoints(snapshot).len();
+        let reused = all - snapshot.entrypoints().len();
+        output::eprint(&format!(
+            "reused the results of {reused} of {}",
+            count(all, "entrypoint", "entrypoints")
+        ));
+    }
 }

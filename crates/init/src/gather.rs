@@ -12,8 +12,16 @@ use crate::draft::{Draft, Need};
 
 /// Adds the resources that the entrypoints assume or lack.
 pub(crate) fn analysis(draft: &mut Draft, analysis: &Analysis) {
+    entrypoints(draft, analysis, 0..analysis.results().len());
+}
+
+/// Like [`analysis`], for some of the entrypoints.
+pub(crate) fn entrypoints(draft: &mut Draft, analysis: &Analysis, range: std::ops::Range<usize>) {
     let source_map = analysis.snapshot().source_map();
-    for (graph, result) in analysis.graphs().iter().zip(analysis.results()) {
+    for (graph, result) in analysis.graphs()[range.clone()]
+        .iter()
+        .zip(&analysis.results()[range])
+    {
         let linked = graph.linked();
         assumptions(draft, linked, source_map);
         missing(draft, linked, source_map);

@@ -48,9 +48,10 @@ pub enum Benefit {
 }
 
 /// Returns what `init` would achieve for an analysed project, or `None` if it would add no entry.
-pub fn benefit(analysis: &Analysis) -> Option<Benefit> {
+/// It concerns the entrypoint at `index`, so that shards and stored results give the same answer.
+pub fn benefit(analysis: &Analysis, index: usize) -> Option<Benefit> {
     let mut draft = Draft::default();
-    gather::analysis(&mut draft, analysis);
+    gather::entrypoints(&mut draft, analysis, index..index + 1);
     let active = draft.needs().filter(|need| need.is_active());
     let benefits = active.map(|need| {
         if need.is_error {

@@ -12,6 +12,7 @@
 //! |---|---|
 //! | `request` | the two revisions, and the policy |
 //! | `evaluate` | turns one comparison into records |
+//! | `reuse` | takes the records of the clusters that the change does not reach from the cache |
 //! | `scenario` | evaluates the change under each settings that it needs, and relates the results |
 //! | `settings` | finds and undoes the change's edits to fluxlint's own settings |
 //! | `approval` | binds `Fluxlint-Accept:` lines to records |
@@ -31,6 +32,7 @@ mod outline;
 mod positions;
 mod promotion;
 mod request;
+mod reuse;
 mod run;
 mod scenario;
 mod settings;

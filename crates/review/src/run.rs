@@ -1,6 +1,6 @@
 //! Runs a review from the request to the document.
 
-use engine::internal::{Focus, has_tenant, reviewed_repository, tenant_readers};
+use engine::internal::{Focus, all_entrypoints, has_tenant, reviewed_repository, tenant_readers};
 use engine::{Analysis, Comparison, Error, Project, RenderOptions, Snapshot};
 use report::internal::review::{Base, Heading, Record, Review};
 
@@ -57,20 +57,20 @@ pub fn run(request: &Request, options: &RenderOptions<'_>) -> Result<Reviewed, E
     let comparison = &scenarios.committed.ordinary.comparison;
     let unknown = approvals.unknown_objects(comparison, &scenarios.records);
 
-    let reviewed = comparison.head().entrypoints().iter();
-    let reviewed = reviewed.chain(comparison.removed_entrypoints());
+    let reviewed = all_entrypoints(comparison.head()).into_iter();
+    let reviewed = reviewed.chain(comparison.removed_entrypoints().map(|it| &it.entrypoint));
     // A tenant sees only the clusters that it is part of.
     let readers = tenant_readers(comparison.head());
-    let reviewed = reviewed.filter(|rendered| {
-        let name = Some(cluster_name(&rendered.entrypoint));
+    let reviewed = reviewed.filter(|path| {
+        let name = Some(cluster_name(path));
         !has_tenant(&request.head)
-            || readers.contains_key(rendered.entrypoint.as_str())
+            || readers.contains_key(path.as_str())
             || scenarios.records.iter().any(|it| it.entrypoint == name)
     });
     let heading = Heading {
         version: model::internal::PROGRAM_VERSION.into(),
         base: describe_base(request),
-        entrypoints: reviewed.map(|it| cluster_name(&it.entrypoint)).collect(),
+        entrypoints: reviewed.map(|it| cluster_name(it)).collect(),
     };
 
     let shard = comparison.head().shard();
@@ -159,9 +159,9 @@ fn describe_base(request: &Request) -> Option<Base> {
 fn all_clusters(head: &Snapshot) -> Vec<String> {
     match head.shard() {
         Some(info) => info.entrypoints.iter().map(|it| cluster_name(it)).collect(),
-        None => {
-            let entrypoints = head.entrypoints().iter();
-            entrypoints.map(|it| cluster_name(&it.entrypoint)).collect()
-        }
+        None => all_entrypoints(head)
+            .iter()
+            .map(|it| cluster_name(it))
+            .collect(),
     }
 }

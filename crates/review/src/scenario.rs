@@ -37,8 +37,7 @@ pub(crate) fn evaluate_all(
         head: request.configure(request.head.clone())?,
         baseline: request.details.baseline.clone(),
     };
-    let committed = Evaluation::new(revisions, request, options)?;
-    let mut drafts = committed.records(request);
+    let (committed, mut drafts) = crate::reuse::evaluate(revisions, request, approvals, options)?;
 
     // Further renders reuse nearly all builds.
     let mut options = options.clone();

@@ -1,11 +1,12 @@
 //! `fluxlint check`: renders, analyses and reports.
 
+mod stored;
+
 use std::sync::Arc;
 use std::time::Instant;
 
-use engine::internal::{Focus, has_tenant};
+use engine::internal::{Focus, Reuse, has_tenant};
 use engine::{Analysis, AnalysisOptions, Comparison, Error, Project, RenderOptions};
-use init::internal::Benefit;
 use lint::{Notice, Selection, Severity};
 use report::internal::{self as formats, FixOffer, InitOffer, Inputs, Report, View};
 use report::{MapPath, ShardResult};
@@ -60,6 +61,7 @@ struct Checked {
     analysis: Analysis,
     options: AnalysisOptions,
     focus: Focus,
+    reuse: Option<Reuse>,
     _comparison: Option<Comparison>,
 }
 
@@ -165,19 +167,31 @@ impl Task for Check<'_> {
     }
 
     fn analyse(&self, Revisions { head, base, .. }: &Revisions) -> Result<Checked, Error> {
-        let (args, mut render_options) = (self.args, self.render_options.clone());
-        let mut focus = Focus::select(head, &mut render_options)?;
+        let args = self.args;
+        let (mut focus, mut reuse) = (Focus::default(), None);
+        let (snapshot, comparison) = if let Some(base) = base {
+            let mut options = self.render_options.clone();
+            focus = Focus::select(head, &mut options)?;
+            let comparison = project::compare_with(head, base, options, self.quiet)?;
+            (comparison.head().clone(), Some(comparison))
+        } else {
+            let snapshot =
+                project::render_with(self.render_options.clone(), self.quiet, |options| {
+                    let (mut head, mut options) = (head.clone(), options.clone());
+                    let opened = stored::open(args, &mut head, &mut options);
+                    focus = Focus::select(&head, &mut options)?;
+                    reuse = opened.filter(|_| focus.is_whole());
+                    match &mut reuse {
+                        Some(reuse) => reuse.render(&options),
+                        None => head.render(&options),
+                    }
+                })?;
+            project::print_reuse(&snapshot);
+            (snapshot, None)
+        };
         if has_tenant(head) {
             focus = Focus::on_tenant();
         }
-
-        let (snapshot, comparison) = match base {
-            Some(base) => {
-                let comparison = project::compare_with(head, base, render_options, self.quiet)?;
-                (comparison.head().clone(), Some(comparison))
-            }
-            None => (project::render(head, render_options, self.quiet)?, None),
-        };
 
         let mut options = AnalysisOptions::default();
         options.rules = self.rules.clone();
@@ -192,6 +206,7 @@ impl Task for Check<'_> {
             analysis,
             options,
             focus,
+            reuse,
             _comparison: comparison,
         })
     }
@@ -225,7 +240,10 @@ impl Task for Check<'_> {
         engine::internal::align_fixes(head, analysis);
 
         let info = analysis.snapshot().shard();
-        let fails = fails(analysis, gates.as_ref(), args.report.fail_on.severity());
+        let stored = stored::load(checked.reuse.as_ref(), analysis)?;
+        let threshold = args.report.fail_on.severity();
+        let fails = fails(analysis, gates.as_ref(), threshold)
+            || stored.iter().any(|(_, it)| it.report.fails(threshold));
 
         // `init` reads neither revisions nor cluster files, and would also declare the resources
         // of findings that are not shown.
@@ -235,11 +253,15 @@ impl Task for Check<'_> {
             && analysis.snapshot().packages().file.is_none()
             && args.report.only.is_empty()
             && omitted.is_none()
+            && !stored.iter().any(|(_, it)| it.report.uses_baseline())
             && analysis.results().iter().all(|result| result.left_out == 0);
         let mut reports = Reports {
             args: &args.report,
             paths: &project::git_paths(head),
             shard: None,
+            stored: &stored,
+            // Only an analysis shows which entries of the baseline are stale.
+            reuse: checked.reuse.as_ref().filter(|_| stale.is_none()),
             omitted,
             init: offers_init.then_some(head),
             has_tenant: has_tenant(head),
@@ -329,6 +351,10 @@ pub struct Reports<'a> {
     /// Whether the files are those of a fleet and its tenant.
     pub has_tenant: bool,
     pub shard: Option<ShardResult>,
+    /// The results of the entrypoints that the analysis has skipped, each after its position.
+    pub stored: &'a [(usize, stored::Stored)],
+    /// Stores the results of the others.
+    pub reuse: Option<&'a Reuse>,
     /// The line about findings that do not concern the requested paths.
     pub omitted: Option<String>,
     /// The project, if the summary may recommend `fluxlint init`.
@@ -353,6 +379,14 @@ impl Reports<'_> {
                 ..inputs
             })
         });
+
+        if let Some(reuse) = self.reuse {
+            stored::save(reuse, analysis, &report);
+        }
+        let cached = Vec::from_iter(self.stored.iter().map(|(at, it)| (*at, &it.report)));
+        report = report
+            .with_cached(&cached, analysis.snapshot().repository())
+            .ok_or_else(stored::damaged)?;
 
         if self.has_tenant {
             let readers = engine::internal::tenant_readers(analysis.snapshot());
@@ -441,9 +475,12 @@ impl Reports<'_> {
     }
 
     fn init_offer(&self, analysis: &Analysis) -> Option<InitOffer> {
+        let analysed =
+            (0..analysis.results().len()).filter_map(|it| stored::init_benefit(analysis, it));
+        let skipped = self.stored.iter().filter_map(|(_, it)| it.init);
         Some(InitOffer {
             has_config: self.init?.config_text().is_some(),
-            resolves_error: init::internal::benefit(analysis)? == Benefit::ResolvesError,
+            resolves_error: analysed.chain(skipped).max()?,
         })
     }
 }

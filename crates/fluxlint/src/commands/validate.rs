@@ -50,6 +50,8 @@ pub fn run(args: &ValidateArgs, quiet: bool) -> Result<Outcome, Error> {
         .read_manifests(&manifests, network.as_ref())?
         .analyse(&options);
     let reports = check::Reports {
+        stored: &[],
+        reuse: None,
         has_tenant: false,
         args: &args.report,
         paths: &str::to_owned,

@@ -62,9 +62,11 @@ pub(super) fn add(
     }
 
     // With a cluster, they are listed beside the other remarks about how files were read.
-    if let Some(first) = evaluation.ordinary.comparison.head().entrypoints().first() {
+    if let Some(first) =
+        engine::internal::all_entrypoints(evaluation.ordinary.comparison.head()).first()
+    {
         let entries = notices.into_iter().map(Entry::Notice);
-        drafts.extend(entries.map(|entry| Draft::of_cluster(&first.entrypoint, entry)));
+        drafts.extend(entries.map(|entry| Draft::of_cluster(first, entry)));
     }
 }
 

@@ -33,7 +33,7 @@ pub(crate) struct Evaluation {
     pub resumed: Option<View>,
     /// The change from further states that the cluster is or may be in. Only their findings count.
     others: Vec<View>,
-    arrival: Arrival,
+    pub arrival: Arrival,
     pub account: Account,
 }
 

@@ -35,6 +35,7 @@ pub fn run(args: &ReviewArgs, quiet: bool) -> Result<Outcome, Error> {
     let mut render_options = project::render_options(&args.repo.network, &args.entrypoints);
     render_options.shard = args.shard;
     render_options.is_review = true;
+    render_options.reuses_results = !args.watch && !args.fix;
     render_options.allow_secret_digests = true;
     let reviewer = Reviewer {
         args,
@@ -182,6 +183,7 @@ impl Reviewer<'_> {
             })?;
 
         reviewed.snapshots().for_each(output::protect);
+        project::print_reuse(reviewed.comparison().head());
         if !self.quiet {
             project::print_downloads_of(reviewed.comparison());
         }
