@@ -87,6 +87,7 @@ mod shards;
 mod short_report;
 mod source_failures;
 mod sources;
+mod stored_results;
 mod switching;
 mod template;
 mod tenancy;
