@@ -2,6 +2,7 @@
 
 use config::internal::Many;
 use ecow::EcoString;
+use kubeapi::internal::words::OFF_VALUES;
 use serde::Deserialize;
 use yaml::Node;
 
@@ -115,11 +116,7 @@ impl Feature {
 
         let is_off = |node: &&Node| {
             let text = node.text().filter(|_| !node.unknown);
-            text.is_some_and(|it| {
-                ["", "0", "false"]
-                    .iter()
-                    .any(|off| it.eq_ignore_ascii_case(off))
-            })
+            text.is_some_and(|it| OFF_VALUES.matches(it))
         };
 
         if found.is_empty() {

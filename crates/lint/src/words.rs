@@ -28,16 +28,6 @@ pub(crate) const SECRET_VARIABLES: WordList = WordList {
     counterexample: "CLUSTER_NAME",
 };
 
-/// The keys of a ConfigMap or Secret whose value a program parses, so that its layout has no
-/// effect.
-pub(crate) const DOCUMENT_FILES: WordList = WordList {
-    words: &[".json", ".yaml", ".yml"],
-    position: Position::End,
-    ignores_case: false,
-    example: "settings.yaml",
-    counterexample: "nginx.conf",
-};
-
 /// The signs of a template, which some program expands before the string is parsed.
 pub(crate) const TEMPLATES: WordList = WordList {
     words: &["{{", "{%", "${", "$(", "<%", "$__"],

@@ -156,7 +156,7 @@ pub(crate) fn strings<'a>(linked: &Linked<'_>, object: Deployed<'a>) -> Vec<Scal
 /// inline values of its release.
 ///
 /// Without one, the part is a chart's default, or may come from a Secret through a variable or
-/// `valuesFrom`. The redactor would not recognise a fragment of that Secret, so it must not be printed.
+/// `valuesFrom`. The redactor need not recognise a fragment of that Secret, so it must not be printed.
 pub(crate) fn spelt_out<'a>(
     object: Deployed<'a>,
     value: &'a Node,

@@ -8,7 +8,6 @@ fn each_list_matches_its_example_but_not_its_counterexample() {
     let all = [
         lists::SECRET_KEYS,
         lists::SECRET_VARIABLES,
-        lists::DOCUMENT_FILES,
         lists::TEMPLATES,
         lists::TEMPLATE_BLOCKS,
         lists::DIALECTS,

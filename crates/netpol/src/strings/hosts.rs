@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use ecow::EcoString;
 
-use super::split::{Joint, Word, words};
+use super::split::{Joint, Word, is_separator, words};
 use crate::address::{leading_port, service_addresses};
 use crate::hint::{is_cloud_setting, is_external_name};
 use crate::words::{HOST_KEYS, SERVED_KEYS};
@@ -134,7 +134,10 @@ impl Word<'_> {
     pub(super) fn host(self) -> Option<Host> {
         let has_key = self.joint != Joint::Break && is_host_key(self.key);
         if has_key && self.key == "host" && self.joint == Joint::Space {
-            let rest = self.rest.split_whitespace();
+            let rest = self
+                .rest
+                .split(is_separator)
+                .filter(|word| !word.is_empty());
             if is_access_rule(std::iter::once(self.text).chain(rest)) {
                 return None;
             }

@@ -159,7 +159,7 @@ fn heading(line: &str) -> Option<&str> {
     line.trim_end().strip_suffix(':')
 }
 
-fn is_separator(c: char) -> bool {
+pub(super) fn is_separator(c: char) -> bool {
     matches!(
         c,
         '"' | '\'' | '`' | ',' | ';' | '=' | '[' | ']' | '<' | '>' | '|'

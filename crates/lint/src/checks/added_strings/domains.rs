@@ -40,10 +40,16 @@ pub(crate) fn cluster_domains(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
             .names(added.object.cluster(), "", "Service");
         let (name, namespace) = match service_addresses(&host.name).next() {
             Some(address) if is_garbled(address.domain) && !used.contains(address.domain) => {
-                (address.name, address.namespace)
+                // The namespace may be wrong too.
+                let homes = services
+                    .iter()
+                    .filter(|(_, name)| name == address.name)
+                    .map(|(home, _)| home.as_str());
+                let home = homes.min_by_key(|home| (*home != address.namespace, *home));
+                (address.name, home.unwrap_or(address.namespace))
             }
             Some(_) => return None,
-            None => incomplete_name(&host.name, added.object.namespace(), services)?,
+            None => incomplete_name(&host.name, services)?,
         };
 
         Some(Fault {
@@ -72,18 +78,15 @@ fn is_garbled(domain: &str) -> bool {
     ) || domain.len() <= CLUSTER_DOMAIN.len() + 1 && is_typo(CLUSTER_DOMAIN, domain)
 }
 
-/// Returns the name and namespace of the Service in a host that omits `svc` or the namespace.
+/// Returns the name and namespace of the Service in a host that omits or misplaces `svc`.
 fn incomplete_name<'a>(
     host: &str,
-    own: &str,
     services: &'a [(EcoString, EcoString)],
 ) -> Option<(&'a str, &'a str)> {
     let (name, rest) = host.strip_suffix(".cluster.local")?.split_once('.')?;
-    let matching = services.iter().filter(|(namespace, other)| {
-        other == name && (rest == "svc" || rest.split('.').any(|label| namespace == label))
-    });
-    let (namespace, name) =
-        matching.min_by_key(|(namespace, _)| (namespace != own, namespace.as_str()))?;
+    let (namespace, name) = services.iter().find(|(namespace, other)| {
+        other == name && rest.split('.').any(|label| namespace == label)
+    })?;
     Some((name, namespace))
 }
 

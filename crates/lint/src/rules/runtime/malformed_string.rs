@@ -9,6 +9,7 @@ use link::{Deployed, Linked};
 use rustc_hash::{FxHashMap, FxHashSet};
 use yaml::{Node, Step};
 
+use crate::checks::added_strings;
 use crate::checks::alerting;
 use crate::checks::facts::{self, Basis, Facts, Violation};
 use crate::message::message;
@@ -29,7 +30,7 @@ pub(crate) const RULE: Rule = Rule {
 struct Malformed(Vec<usize>);
 
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    sink.check_change(crate::checks::added_strings::syntax);
+    sink.check_change(added_strings::syntax);
 
     let mut objects = Vec::from_iter(
         sink.change()

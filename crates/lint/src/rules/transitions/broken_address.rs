@@ -319,11 +319,19 @@ impl<'a> Failure<'a> {
             return None;
         }
 
-        Some(Description {
-            problem: eco_format!(
+        let problem = if matches!(namespace.as_str(), "svc" | "svc.cluster.local") {
+            eco_format!(
+                "calls `{}`, which has no namespace before `.svc`",
+                call.host
+            )
+        } else {
+            eco_format!(
                 "calls `{}`, but nothing creates Service `{namespace}/{name}`",
                 call.host
-            ),
+            )
+        };
+        Some(Description {
+            problem,
             note: "the name does not resolve (\"no such host\")".into(),
             note_span: Span::NONE,
             help: match similar {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use catalog::internal::{ReadOnce, Stored, stored_values};
 use ecow::{EcoString, eco_format};
+use kubeapi::internal::words::DOCUMENT_FILES;
 use kubeapi::internal::workload::{Container, Mount, Pod, Source, absolute, below};
 use link::Deployed;
 use link::internal::{self, ChangedConfig, Reload, Reloaders, resource};
@@ -18,7 +19,7 @@ use yaml::{Node, Span};
 
 use crate::framework::package_advice::PackageAdvice;
 use crate::message::message;
-use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases, words};
+use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-D024",
@@ -340,7 +341,7 @@ fn differs(old: Stored<'_>, new: Stored<'_>) -> bool {
         return false;
     }
 
-    let is_document = words::DOCUMENT_FILES.matches(new.key);
+    let is_document = DOCUMENT_FILES.matches(new.key);
     let parse = |text: &str| yaml::values(text, yaml::FileId::NONE, &Default::default()).ok();
     !is_document || parse(&before).is_none_or(|document| Some(document) != parse(&after))
 }

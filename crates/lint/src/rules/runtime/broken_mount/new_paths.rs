@@ -119,14 +119,15 @@ fn is_meant(it: &LinkedContainer<'_>, mount: &Mount, path: &str) -> bool {
         return true;
     }
 
+    // `/backup.sh` is no misspelling of `/backups`.
     let mut different = mount
         .path
         .split('/')
         .zip(path.split('/'))
         .filter(|(own, other)| own != other);
     mount.path.split('/').count() <= path.split('/').count()
-        && different
-            .next()
-            .is_some_and(|(own, other)| own.len() > 3 && other.len() > 3 && is_typo(own, other))
+        && different.next().is_some_and(|(own, other)| {
+            own.len() > 3 && other.len() > 3 && !other.contains('.') && is_typo(own, other)
+        })
         && different.next().is_none()
 }

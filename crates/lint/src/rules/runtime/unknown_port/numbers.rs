@@ -194,11 +194,24 @@ impl<'a> Ports<'a> {
             ports.add_container(&it);
         }
 
-        // Where a Service has several workloads, any of them may serve its port.
         for &service in services.get(&workload.id).into_iter().flatten() {
-            if linked.backends(service).is_some_and(|all| all.len() == 1) {
-                ports.add_service(service);
-            }
+            ports.add_service(service);
+        }
+
+        // A setting may as well be for a UDP port.
+        let declared = linked.pods(workload.id).flat_map(|pod| pod.ports());
+        let forwarded = services
+            .get(&workload.id)
+            .into_iter()
+            .flatten()
+            .flat_map(|it| it.items(&["spec", "ports"]));
+        if declared
+            .chain(forwarded)
+            .any(|entry| protocol(entry) != "TCP")
+        {
+            ports
+                .mentions
+                .retain(|mention| mention.role != Role::Listener);
         }
 
         ports.mentions.sort_by_key(|mention| mention.role);
@@ -276,11 +289,6 @@ impl<'a> Ports<'a> {
     }
 
     fn add_service(&mut self, service: Deployed<'a>) {
-        // A headless Service forwards nothing, and often has a port only because it once needed one.
-        if service.string(&["spec", "clusterIP"]) == Some("None") {
-            return;
-        }
-
         for entry in service
             .items(&["spec", "ports"])
             .iter()
@@ -339,17 +347,21 @@ impl<'a> Ports<'a> {
         }
 
         for client in self.with(Role::Probe).chain(self.with(Role::Target)) {
-            if self.configured.contains(&client.number) {
+            let is_optional =
+                client.role == Role::Target && !needs_its_ports(linked, client.object);
+            if is_optional || self.configured.contains(&client.number) {
                 continue;
             }
 
-            let actual = if self.agreement(client.number) > 1 {
-                self.unused_listener(client)
-            } else if client.role == Role::Probe {
-                self.instead_of_probe(linked, client)
-            } else {
-                self.instead_of_target(linked, client)
-            };
+            let actual =
+                if client.role == Role::Probe && !self.has(Role::Declaration, client.number) {
+                    self.instead_of_probe(linked, client)
+                        .or_else(|| self.unused_listener(client))
+                } else if self.agreement(client.number) > 1 {
+                    self.unused_listener(client)
+                } else {
+                    self.instead_of_target(linked, client)
+                };
             found.extend(actual.map(|actual| Mismatch {
                 client: client.clone(),
                 actual: actual.clone(),
@@ -375,6 +387,12 @@ impl<'a> Ports<'a> {
                 && !is_auxiliary(other)
                 && (other.role != Role::Probe || self.has(Role::Target, other.number))
         })?;
+
+        // With a Service on its port, only a copy explains a declared port that nothing uses.
+        if self.has(Role::Target, probe.number) {
+            return (self.agreement(actual.number) == 1 && is_port_of_sibling(linked, probe))
+                .then_some(actual);
+        }
 
         let is_default = link::internal::catalog(linked).is_health_port(probe.number);
         let is_confirmed = self.agreement(actual.number) > 1 && !is_default;
@@ -413,6 +431,13 @@ impl<'a> Ports<'a> {
             }
         })
     }
+}
+
+/// Whether one workload must serve the ports of a Service. A headless one forwards nothing, and of
+/// several workloads any may serve a port.
+fn needs_its_ports(linked: &Linked<'_>, service: Deployed<'_>) -> bool {
+    service.string(&["spec", "clusterIP"]) != Some("None")
+        && linked.backends(service).is_some_and(|all| all.len() == 1)
 }
 
 fn is_auxiliary(mention: &Mention<'_>) -> bool {
