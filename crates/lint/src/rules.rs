@@ -133,7 +133,10 @@ rules! {
         "FL-G008" build_failed { explains_failure: true },
         "FL-G009" unreached_manifest { needs_all_entrypoints: true, is_outside_clusters: true },
         "FL-G010" suspended_dependency { blocking: Blocking::EmptyCluster },
-        "FL-G011" retry_budget { grouping: Some(&GROUPING) },
+        "FL-G011" retry_budget {
+            grouping: Some(&GROUPING),
+            bootstrap_notice: Some(BOOTSTRAP_NOTICE)
+        },
         "FL-G012" encrypted_without_decryption { explains_failure: true },
         "FL-G013" namespace_unset { in_packages: IN_PACKAGES },
         "FL-G014" package_warning,
@@ -164,7 +167,7 @@ rules! {
         "FL-R007" module_skew,
         "FL-R008" admission_window {
             grouping: Some(&GROUPING),
-            is_transient: true,
+            bootstrap_notice: Some(BOOTSTRAP_NOTICE),
             in_packages: IN_PACKAGES
         },
         "FL-R009" contested_field { in_packages: IN_PACKAGES },

@@ -152,6 +152,7 @@ fn merge(mut all: Vec<Finding>, grouping: &Grouping) -> Option<Finding> {
         merged.details.extend(member.details);
         merged.details.extend(help_note(member.help, grouping));
         merged.severity = merged.severity.max(member.severity);
+        merged.rebuild_only &= member.rebuild_only;
 
         for component in member.components {
             if seen.insert(component.clone()) {

@@ -24,8 +24,8 @@ pub struct Properties {
     pub needs_all_entrypoints: bool,
     /// Whether its findings are about files that belong to no cluster.
     pub is_outside_clusters: bool,
-    /// Whether the problem ends by itself when Flux retries.
-    pub is_transient: bool,
+    /// The line that a review prints in place of its races that only an empty cluster has.
+    pub bootstrap_notice: Option<&'static str>,
     /// Whether a review lists its notes, each as one line of the summary.
     pub is_in_summary: bool,
     /// Whether each of its findings at one line needs its own help.
@@ -99,7 +99,7 @@ impl Properties {
         compares_cluster: false,
         needs_all_entrypoints: false,
         is_outside_clusters: false,
-        is_transient: false,
+        bootstrap_notice: None,
         is_in_summary: false,
         has_own_remedies: false,
         needs_fresh_approval: false,

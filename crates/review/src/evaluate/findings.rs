@@ -16,9 +16,6 @@ use crate::approval::{Values, digest};
 
 const POSTPONED: &str = "this takes effect when the suspended components are resumed";
 
-const WEBHOOK_RACE: &str =
-    "an object can race with a webhook during a bootstrap (`fluxlint check`)";
-
 /// Identifies a finding across analyses of the same files.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct FindingId {
@@ -182,12 +179,14 @@ impl Evaluation {
         let (mut transition, mut unbuilt) = (None, Vec::new());
         let entry = if finding.is_existing() {
             Entry::Existing(reader.digest(rendered, finding))
-        } else if properties(finding.rule).is_transient && finding.rebuild_only {
-            // The race ends by itself, and a running cluster has the webhook already.
+        } else if let Some(notice) = properties(finding.rule).bootstrap_notice
+            && finding.rebuild_only
+        {
+            // A running cluster already has what might come too late.
             if found.silencer.is_some() {
                 return None;
             }
-            Entry::Notice(WEBHOOK_RACE.into())
+            Entry::Notice(notice.into())
         } else {
             let item = reader.item(rendered, finding);
             let mut digest = values.of_finding(finding, &item);

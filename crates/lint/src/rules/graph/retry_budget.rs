@@ -1,8 +1,8 @@
 //! FL-G011: a HelmRelease exhausts its retries before a dependency exists.
 
 use ecow::{EcoString, eco_format};
-use link::internal::fails_installation;
-use link::{Linked, RetriesExhausted};
+use link::internal::{fails_installation, is_added};
+use link::{ClusterResourceRef, Linked, RetriesExhausted};
 use model::Component;
 
 use crate::advice::dependency;
@@ -10,7 +10,7 @@ use crate::compat::legacy;
 use crate::framework::grouping::Grouping;
 use crate::framework::supersession::Topic;
 use crate::message::{Message, message};
-use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+use crate::{ChangeSet, Evidence, FindingSource, Rule, Severity, Sink, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G011",
@@ -41,9 +41,21 @@ pub(crate) const GROUPING: Grouping = Grouping {
     keeps_member_help: false,
 };
 
+pub(crate) const BOOTSTRAP_NOTICE: &str =
+    "a HelmRelease may exhaust its install retries during a bootstrap (`fluxlint check`)";
+
 fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for overrun in linked.exhausted_retries() {
         let certain = overrun.best.is_some_and(|best| best > overrun.patience);
+
+        // Whoever gives the rule a level wants it to decide reviews.
+        let has_level = linked.config.rules.level(RULE.id, RULE.name).is_some();
+        let rebuild_only = !certain
+            && !has_level
+            && sink
+                .change()
+                .is_some_and(|change| arrives_in_time(change, &overrun));
+
         let mut report = sink
             .report([overrun.release], message(linked, &overrun, certain))
             .key(linked.name(overrun.release))
@@ -53,6 +65,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 resource: overrun.item.clone(),
             }])
             .at(overrun.span)
+            .rebuild_only(rebuild_only)
             .detail(arrival(linked, &overrun));
 
         if retries_as_upgrade(linked, &overrun) {
@@ -94,6 +107,33 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .propose(fix)
             .done();
     }
+}
+
+/// Whether a cluster that runs the base has the resource, or gets it together with the release.
+fn arrives_in_time(change: &ChangeSet<'_>, overrun: &RetriesExhausted) -> bool {
+    let head = change.head;
+    let Some(release) = head.component(overrun.release) else {
+        return false;
+    };
+    let resource = ClusterResourceRef {
+        cluster: release.cluster.clone(),
+        item: overrun.item.clone(),
+    };
+    if !change.base.exports.producers(&resource).is_empty() {
+        return true;
+    }
+
+    // The delay is that of an operator's installation, unless the producer needs something new.
+    let are_own = |components: &[usize]| {
+        let is_own = |at: &usize| *at == overrun.release || release.parents.contains(at);
+        !components.is_empty() && components.iter().all(is_own)
+    };
+    let mut imports = overrun.makers.iter().flat_map(|at| head.imports_of(*at));
+    are_own(&overrun.makers)
+        && !is_immediate(head, overrun)
+        && imports.all(|(_, import)| {
+            !is_added(head, &import.place) || are_own(&head.producers_of(import))
+        })
 }
 
 fn message(linked: &Linked<'_>, overrun: &RetriesExhausted, certain: bool) -> Message {

@@ -26,6 +26,9 @@ pub(crate) const IN_PACKAGES: PackageAdvice = PackageAdvice::Help(
      with a selector",
 );
 
+pub(crate) const BOOTSTRAP_NOTICE: &str =
+    "an object can race with a webhook during a bootstrap (`fluxlint check`)";
+
 /// Groups findings by the component that serves the webhook, and by severity.
 pub(crate) const GROUPING: Grouping = Grouping {
     group_by: |finding| {
