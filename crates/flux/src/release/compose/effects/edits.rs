@@ -202,7 +202,11 @@ impl Probe<'_> {
             Data::Bool(_) if is_map && SWITCHES.matches(edit.path.last()?) => "true or false",
             _ => return None,
         };
-        Some(EditEffect::Misshapen(expected))
+
+        // A chart that asks for the type of a value accepts several, such as a Secret's name or its keys.
+        let loaded = self.inputs.chart.load().ok()?;
+        let sources = knowledge::Sources::new(loaded.package.chart(), &edit.value);
+        (!sources.tests_type(&edit.path[..length])).then_some(EditEffect::Misshapen(expected))
     }
 }
 
@@ -358,12 +362,29 @@ impl Experiment<'_> {
                 .then(|| Idleness::Global(ecow::eco_format!("global.{}", display_path(&own))))
         };
 
-        is_idle.then(|| {
-            EditEffect::Idle(
-                switch
-                    .map(|it| Idleness::Switch(display_path(&it)))
-                    .or_else(global),
-            )
-        })
+        if !is_idle {
+            return None;
+        }
+
+        let cause = switch
+            .map(|it| Idleness::Switch(display_path(&it)))
+            .or_else(global);
+        (cause.is_some() || !self.marks_default_choice(edit)).then_some(EditEffect::Idle(cause))
+    }
+
+    /// Whether a flag marks the entry that the chart would choose anyway, as `primary: true` does on
+    /// the first of several Services. The chart then reads it, in an entry that the user has named.
+    fn marks_default_choice(&self, edit: &Edit) -> bool {
+        let Some((key, entry)) = edit.path.split_last() else {
+            return false;
+        };
+
+        edit.value == Data::Bool(true)
+            && !SWITCHES.matches(key)
+            && self.defaults(entry).is_empty()
+            && !self
+                .unread_keys()
+                .iter()
+                .any(|(unread, _)| edit.path.starts_with(unread))
     }
 }

@@ -101,6 +101,20 @@ impl<'a> Sources<'a> {
         }
     }
 
+    /// Whether a line of a template asks for the type of the value at a path.
+    pub fn tests_type(&self, path: &[EcoString]) -> bool {
+        const TYPE_FUNCTIONS: [&str; 4] = ["kindIs", "kindOf", "typeIs", "typeOf"];
+
+        let field = format!(".Values.{}", path.join("."));
+        let is_test = |line: &str| {
+            let mut words = line.split([' ', '(', ')', '{', '}', '|', '$']);
+            TYPE_FUNCTIONS.iter().any(|name| line.contains(name)) && words.any(|word| word == field)
+        };
+        self.0
+            .iter()
+            .any(|text| String::from_utf8_lossy(text).lines().any(is_test))
+    }
+
     /// Returns the strongest mention of a key. `parents` are the names that its map can have.
     pub fn mention(&self, key: &str, parents: &[&str]) -> Mention {
         let is_word = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'_';
