@@ -101,10 +101,34 @@ fn needs_data_warning(change: &ChangeSet<'_>, old: Deployed<'_>, sink: &Sink<'_>
     // Data that survives is still left without an owner, unless Git can restore it.
     let topic = Topic::Data(old.id);
     let is_settled = sink.superseding.is_reported(&topic)
-        || sink.superseding.is_cleared(&topic) && is_restorable(old.object);
+        || sink.superseding.is_cleared(&topic)
+            && (is_restorable(old.object) || leaves_claims_for_revert(change, old));
 
     !is_settled
         && (may_hold_data(change.catalog, old.object) || hides_data(change.base.world, old.object))
+}
+
+/// Whether a StatefulSet that keeps its claims is simply removed, so that a revert finds them again.
+fn leaves_claims_for_revert(change: &ChangeSet<'_>, old: Deployed<'_>) -> bool {
+    if old.identity().group != "apps" || old.identity().kind != "StatefulSet" {
+        return false;
+    }
+
+    // Any new workload or release may be a successor, which would start without the data.
+    let transition = change.transition;
+    let may_be_replaced = transition.components.iter().any(|pair| pair.base.is_none())
+        || transition
+            .added
+            .iter()
+            .any(|id| change.head.pods(*id).next().is_some());
+    let loses_namespace = change
+        .deletions()
+        .any(|it| transition::is_namespace(it.identity()) && it.identity().name == old.namespace());
+
+    // If its owner stays, the removal may be an unnoticed effect of a value or of a chart's update.
+    let owner = old.component;
+    let keeps_owner = change.head.find(&owner.home, &owner.key).is_some();
+    !may_be_replaced && !loses_namespace && !keeps_owner
 }
 
 /// Describes a possible loss outside the cluster that is too uncertain for an error.

@@ -295,6 +295,20 @@ fn deleted_namespace(component: &Component, name: &str, deleted: &Deleted<'_>) -
     deleted.get(&(kind, "", name)).copied()
 }
 
+/// Whether an object that is left behind grants nothing: a role by itself, or a binding whose
+/// ServiceAccounts are deleted with their namespaces.
+fn is_inert(component: &Component, object: &Object, deleted: &Deleted<'_>) -> bool {
+    let is_deleted = |subject: &Node| {
+        let namespace = subject.str_at(&["namespace"]).unwrap_or_default();
+        subject.str_at(&["kind"]) == Some("ServiceAccount")
+            && deleted_namespace(component, namespace, deleted).is_some()
+    };
+    object.identity.group == "rbac.authorization.k8s.io"
+        && link::items_at(&object.node, &["subjects"])
+            .iter()
+            .all(is_deleted)
+}
+
 /// Reports a component that is deleted with the credentials or Helm records that its cleanup needs.
 fn check_component(
     change: &ChangeSet<'_>,
@@ -312,11 +326,15 @@ fn check_component(
 
     // An object in a deleted namespace goes with that, even if the cleanup fails.
     let mut left = Vec::new();
+    let mut severity = Severity::Info;
     for (index, object) in component.objects().iter().enumerate() {
         if change.is_deleted(id.object(index))
             && deleted_namespace(component, &object.identity.namespace, deleted).is_none()
         {
             left.push(phrases::object(&object.identity));
+            if !is_inert(component, object, deleted) {
+                severity = RULE.severity;
+            }
         }
     }
     if left.is_empty() {
@@ -327,6 +345,7 @@ fn check_component(
     let message = message!("deleting `{name}` together with {needed} can leave objects behind");
     change
         .report(sink, id, message)
+        .severity(severity)
         .detail(consequence)
         .detail(eco_format!("this affects {}", phrases::join(&left)))
         .help(eco_format!(
