@@ -30,10 +30,8 @@ pub(super) fn concern(
     let names = references.map(|it| split_image(it).0.rsplit('/').next().unwrap_or_default());
     let (step, is_serious) = if names.base != names.head {
         let step = message!("goes from the image `{}` to `{}`", names.base, names.head);
-        (
-            step,
-            !is_renamed(names, tags) || changes_major_version(tags),
-        )
+        let is_same_program = is_renamed(names, tags) || moves_to_own_project(references);
+        (step, !is_same_program || changes_major_version(tags))
     } else if Size::between(tags.base, tags.head) == Size::Downgrade {
         let step = message!("goes back from `{}` to `{}`", tags.base, tags.head);
         (step, leaves_major_version(tags))
@@ -60,6 +58,15 @@ fn is_renamed(names: Sides<&str>, tags: Sides<&str>) -> bool {
     let versions = tags.map(version_numbers).both();
     let keeps_version = versions.is_some_and(|it| it.base.len() > 1 && it.base == it.head);
     keeps_version || names.base.contains(names.head) || names.head.contains(names.base)
+}
+
+/// Whether a third party's image gives way to the project's own, as `builds/wiki` to `wiki/server`.
+fn moves_to_own_project(references: Sides<&str>) -> bool {
+    let paths = references.map(|it| Vec::from_iter(split_image(it).0.rsplit('/')));
+    match (&paths.base[..], &paths.head[..]) {
+        ([program, old_owner, ..], [_, owner, ..]) => program == owner && old_owner != owner,
+        _ => false,
+    }
 }
 
 /// Whether the first numbers differ. A new name must not hide that, as in `postgres-custom:18`.

@@ -169,6 +169,11 @@ fn check_string(
         text = String::from_utf8_lossy(&bytes).into_owned().into();
     }
 
+    // FL-G012 reports a value that nothing decrypts.
+    if text.starts_with("ENC[") {
+        return;
+    }
+
     let has_unknown_part = yaml::unknown::contains_part(&text);
     if text.trim().is_empty()
         || value.unknown && !has_unknown_part

@@ -127,8 +127,15 @@ fn check_service(
                 // A further port may be that of an injected sidecar, and a headless Service translates none.
                 let is_needed =
                     entries.len() == 1 && service.string(&["spec", "clusterIP"]) != Some("None");
+
+                // A published chart that names all ports itself works like this for all its users.
+                let mut names = ports().filter_map(name_of).chain([name]);
+                let is_quirk = workload.owner() == service.owner()
+                    && ports().next().is_some()
+                    && !names.any(|name| facts::is_authored(linked, service, name));
+
                 Violation::new(
-                    if is_needed {
+                    if is_needed && !is_quirk {
                         Basis::Decided
                     } else {
                         Basis::Inferred
