@@ -165,8 +165,8 @@ fn a_copy_by_kyverno_has_the_variables_of_its_original() {
 
     for (kind, field) in [("ConfigMap", "data"), ("Secret", "stringData")] {
         for (generate, expected) in [
-            (list, &["error FL-S001"][..]),
-            (single, &["error FL-S001"]),
+            (list, &["warning FL-S001"][..]),
+            (single, &["warning FL-S001"]),
             (once.as_str(), &[]),
         ] {
             let spec = "spec: {rules: [{name: a, match: {any: [{resources: {kinds: [Namespace]}}]}, \
