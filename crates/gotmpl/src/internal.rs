@@ -3,7 +3,7 @@
 pub use crate::inputs::inputs;
 pub use crate::record::{Execution, Keys, Label, Piece, Record, UNLABELLED, record};
 pub use crate::template::Body;
-use crate::value::{List, Map, Str, Type, Value};
+use crate::value::{List, Map, MapType, Str, Type, Value};
 use crate::{Args, Context, Failure, Functions};
 
 /// Routes the calls of a function through `wrapper`, which also receives the original.
@@ -34,6 +34,11 @@ pub fn is_read(list: &List) -> bool {
 /// Returns the elements of a list without affecting [`is_read`].
 pub fn peek(list: &List) -> &[Value] {
     list.peek()
+}
+
+/// Returns a map that gets the entries of `fill()` when it is first read or changed.
+pub fn lazy_map(ty: &'static MapType, fill: impl FnOnce() -> Map + 'static) -> Map {
+    Map::lazy(ty, Box::new(fill))
 }
 
 /// Returns the entries of a map without recording a read.

@@ -10,6 +10,7 @@ use gotmpl::value::{Map, Str, Type};
 use gotmpl::{Functions, Limits, MissingKey, Site, Templates, Value};
 
 use crate::chart::Chart;
+use crate::crd_files::CrdFiles;
 use crate::error::Error;
 use crate::files::Shared;
 use crate::funcs::Rendering;
@@ -98,6 +99,7 @@ pub struct Compiled {
     order: Vec<(String, String)>,
     /// Files by the path of their chart.
     files: HashMap<String, Shared>,
+    crd_files: Arc<CrdFiles>,
     system_entropy: bool,
 }
 
@@ -134,6 +136,7 @@ impl Compiled {
         collect_files(&chart, &chart.name(), &mut files);
 
         Ok(Compiled {
+            crd_files: Arc::new(CrdFiles::new(&chart)),
             chart,
             set,
             order,
@@ -191,6 +194,7 @@ impl Compiled {
         host.system_entropy = self.system_entropy;
         host.uniform = options.uniform && !self.system_entropy;
         host.again = options.again;
+        host.crd_files = self.crd_files.clone();
         Rc::new(host)
     }
 

@@ -1,7 +1,7 @@
 //! The `.Files` object.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use gotmpl::value::types::{ANY_MAP, STRING_SLICE};
 use gotmpl::value::{List, Map, MapType, Method, Str, Type};
@@ -19,23 +19,34 @@ static FILES: MapType = MapType {
 };
 
 /// The files of a chart, for all its renders.
-#[derive(Debug, Default)]
-pub(crate) struct Shared(Vec<(Bytes, Bytes)>);
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Shared {
+    files: Arc<Vec<File>>,
+    /// The names and contents, once a template has used `.Files`. They include megabytes of CRDs.
+    copies: Arc<OnceLock<Vec<(Bytes, Bytes)>>>,
+}
 
 type Bytes = Arc<[u8]>;
 
 impl Shared {
-    /// Copies the files, once.
-    pub(crate) fn new(of: &[File]) -> Self {
-        let file = |file: &File| (file.name.as_bytes().into(), file.data.as_slice().into());
-        Shared(of.iter().map(file).collect())
+    pub(crate) fn new(files: &Arc<Vec<File>>) -> Self {
+        Shared {
+            files: files.clone(),
+            copies: Arc::default(),
+        }
     }
 
     /// Returns the files as a template value.
     pub(crate) fn map(&self) -> Map {
-        let entry =
-            |(name, data): &(Bytes, Bytes)| (Str::from(name.clone()), Value::bytes(data.clone()));
-        Map::with(&FILES, self.0.iter().map(entry).collect())
+        let Shared { files, copies } = self.clone();
+        gotmpl::internal::lazy_map(&FILES, move || {
+            let copy = |file: &File| (file.name.as_bytes().into(), file.data.as_slice().into());
+            let copies = copies.get_or_init(|| files.iter().map(copy).collect());
+            copies
+                .iter()
+                .map(|(name, data)| (Str::from(name.clone()), Value::bytes(data.clone())))
+                .collect()
+        })
     }
 }
 

@@ -9,6 +9,7 @@
 
 pub mod chart;
 mod compat;
+mod crd_files;
 pub mod data;
 mod decimal;
 pub mod dependencies;

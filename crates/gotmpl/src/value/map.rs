@@ -22,7 +22,24 @@ struct Data {
     nil: bool,
     label: Cell<Label>,
     entries: RefCell<BTreeMap<Str, Value>>,
+    /// Computes the entries of a lazy map that has not been used yet.
+    fill: Cell<Option<Box<dyn FnOnce() -> Map>>>,
     allocation: Allocation,
+}
+
+impl Data {
+    fn entries(&self) -> &RefCell<BTreeMap<Str, Value>> {
+        if let Some(fill) = self.fill.take() {
+            self.copy_from(&fill());
+        }
+        &self.entries
+    }
+
+    #[cold]
+    fn copy_from(&self, source: &Map) {
+        self.entries.replace(source.data.entries().borrow().clone());
+        self.allocation.resize(bytes_for(source.len()));
+    }
 }
 
 /// Estimates the memory of a map. A B-tree allocates a whole node for its first entry.
@@ -55,10 +72,17 @@ impl Map {
             data: Rc::new(Data {
                 nil: false,
                 label: Cell::new(UNLABELLED),
+                fill: Cell::new(None),
                 allocation: Allocation::new(bytes_for(entries.len())),
                 entries: RefCell::new(entries),
             }),
         }
+    }
+
+    pub(crate) fn lazy(ty: &'static MapType, fill: Box<dyn FnOnce() -> Map>) -> Self {
+        let map = Map::new(ty);
+        map.data.fill.set(Some(fill));
+        map
     }
 
     /// Returns a nil map, which is empty and read-only.
@@ -68,6 +92,7 @@ impl Map {
             data: Rc::new(Data {
                 nil: true,
                 label: Cell::new(UNLABELLED),
+                fill: Cell::new(None),
                 allocation: Allocation::new(bytes_for(0)),
                 entries: RefCell::new(BTreeMap::new()),
             }),
@@ -94,7 +119,7 @@ impl Map {
 
     /// Returns the number of entries.
     pub fn len(&self) -> usize {
-        self.data.entries.borrow().len()
+        self.data.entries().borrow().len()
     }
 
     /// Whether the map has no entries.
@@ -110,7 +135,7 @@ impl Map {
 
     /// Like [`Map::get`], without recording a read.
     pub(crate) fn peek(&self, key: &[u8]) -> Option<Value> {
-        self.data.entries.borrow().get(key).cloned()
+        self.data.entries().borrow().get(key).cloned()
     }
 
     pub(crate) fn label(&self) -> &Cell<Label> {
@@ -135,21 +160,21 @@ impl Map {
     /// Whether the map contains `key`.
     pub fn contains(&self, key: &[u8]) -> bool {
         self.record_key(key);
-        self.data.entries.borrow().contains_key(key)
+        self.data.entries().borrow().contains_key(key)
     }
 
     /// Sets the value of a key. Does nothing on a nil map, so check [`Map::is_nil`] first where
     /// Go would panic.
     pub fn insert(&self, key: Str, value: Value) {
         if !self.data.nil {
-            self.data.entries.borrow_mut().insert(key, value);
+            self.data.entries().borrow_mut().insert(key, value);
             self.data.allocation.resize(bytes_for(self.len()));
         }
     }
 
     /// Removes a key and returns its value.
     pub fn remove(&self, key: &[u8]) -> Option<Value> {
-        self.data.entries.borrow_mut().remove(key)
+        self.data.entries().borrow_mut().remove(key)
     }
 
     /// The keys, sorted.
@@ -171,14 +196,14 @@ impl Map {
 
     /// Like [`Map::entries`], without recording a read.
     pub(crate) fn peek_entries(&self) -> Vec<(Str, Value)> {
-        let entries = self.data.entries.borrow();
+        let entries = self.data.entries().borrow();
         let pair = |(key, value): (&Str, &Value)| (key.clone(), value.clone());
         entries.iter().map(pair).collect()
     }
 
     /// Visits each entry in key order. The callback must not modify the map.
     pub(crate) fn each(&self, mut look: impl FnMut(&Str, &Value)) {
-        for (key, value) in self.data.entries.borrow().iter() {
+        for (key, value) in self.data.entries().borrow().iter() {
             look(key, value);
         }
     }

@@ -53,6 +53,12 @@ pub(super) fn add(all: &mut Functions) {
         Ok(parsed(cx, array(json::read(&args.text(0)), "")))
     });
     all.add("fromYaml", &[TEXT], |cx, args| {
+        // A file of the chart is no copy of the values, so its reads are not recorded.
+        if let Some(host) = cx.host::<Rendering>()
+            && let Some(crd) = host.crd_files.parse(args.bytes(0))
+        {
+            return Ok(crd.into());
+        }
         Ok(parsed(cx, object(from_yaml(cx, &args)?, DECODING)))
     });
     all.add("fromYamlArray", &[TEXT], |cx, args| {

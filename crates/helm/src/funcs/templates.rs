@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
 
 use gotmpl::value::Str;
 use gotmpl::{Context, Failure, Functions, MissingKey, Value};
@@ -10,6 +11,7 @@ use gotmpl::{Context, Failure, Functions, MissingKey, Value};
 use super::serial::YamlCache;
 use super::unstable::Unstable;
 use super::{ANY, FuncResult, TEXT};
+use crate::crd_files::CrdFiles;
 
 /// Maximum recursion depth of `include` per template.
 const MAX_INCLUDE_DEPTH: usize = 1000;
@@ -47,6 +49,7 @@ pub struct Rendering {
     included: RefCell<HashMap<String, usize>>,
     /// The `fromYaml` cache.
     pub(super) read: YamlCache,
+    pub(crate) crd_files: Arc<CrdFiles>,
 }
 
 impl Rendering {

@@ -3,4 +3,5 @@
 
 mod package;
 mod regressions;
+mod reuse;
 mod times;
