@@ -177,7 +177,7 @@ pub fn split(text: &str) -> Vec<&str> {
     let text = text.trim_start();
     let mut rest = text.strip_prefix("---").unwrap_or(text);
     let mut parts = Vec::new();
-    while let Some(newline) = rest.find("\n---") {
+    while let Some(newline) = memchr::memmem::find(rest.as_bytes(), b"\n---") {
         let (part, separated) = rest.split_at(newline + 1);
         parts.push(part.trim_start());
         rest = separated.strip_prefix("---").unwrap_or_default();

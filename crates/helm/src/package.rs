@@ -160,15 +160,18 @@ impl Package {
         let mut texts = as_texts(rendered.texts).map_err(|e| e.with_rendered(BTreeMap::new()))?;
         let notes = take_notes(&chart, &mut texts);
 
-        let documents = match manifest::documents(&texts) {
-            Ok(documents) => documents,
-            Err(error) => return Err(error.with_rendered(texts)),
-        };
+        let documents = manifest::documents(&texts).map_err(|e| e.with_rendered(texts.clone()));
+        if let Some(values) = &mut reads.values {
+            values.texts = texts
+                .into_iter()
+                .map(|(path, text)| (path, text.into_bytes()))
+                .collect();
+        }
         let Documents {
             manifests,
             hooks,
             warnings: dropped,
-        } = documents;
+        } = documents?;
         warnings.extend(dropped);
 
         Ok(Output {
@@ -197,7 +200,12 @@ impl Package {
         request: &Request<'_>,
         reads: &mut Reads,
     ) -> Result<BTreeMap<String, Vec<u8>>, Error> {
-        Ok(self.rendered(request, reads)?.rendered.texts)
+        let texts = self.rendered(request, reads)?.rendered.texts;
+        if let Some(values) = &mut reads.values {
+            values.texts.clone_from(&texts);
+            values.texts.retain(|path, _| !path.ends_with(NOTES));
+        }
+        Ok(texts)
     }
 
     /// Returns the values with the defaults of the chart and its enabled subcharts.
@@ -300,13 +308,6 @@ impl Package {
                 });
                 let parsed_keys = host.parsed_keys.take().unwrap_or_default();
                 *value_reads = ValueReads::new(labels, record, parsed_keys);
-
-                let texts = rendered.iter().flat_map(|rendered| &rendered.texts);
-                value_reads.texts = texts
-                    .filter(|(path, _)| !path.ends_with(NOTES))
-                    .map(|(path, text)| (path.clone(), text.clone()))
-                    .collect();
-
                 rendered
             }
         };

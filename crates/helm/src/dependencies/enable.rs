@@ -1,5 +1,7 @@
 //! Enables subcharts by tags and conditions, and applies aliases.
 
+use std::cell::LazyCell;
+
 use gotmpl::Value;
 use gotmpl::value::Map;
 
@@ -46,8 +48,12 @@ fn below(
     chart.dependencies.retain(|one| !off.contains(&one.name()));
     required.retain(|dependency| !off.contains(&dependency.text_at("Name")));
 
-    let merged = Data::of(&merged.into());
+    // Few subcharts have dependencies, and only those need a copy of the values.
+    let merged = LazyCell::new(|| Data::of(&merged.into()));
     for one in &mut chart.dependencies {
+        if !matches!(one.metadata.get("Dependencies"), Some(Data::List(_))) {
+            continue;
+        }
         let path = format!("{path}{}.", one.name());
         below(one, &merged, &path, warnings)?;
     }

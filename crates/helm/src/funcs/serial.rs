@@ -27,9 +27,9 @@ const PRETTY: Style = Style {
 const DECODING: &str = "error unmarshaling JSON: while decoding JSON: ";
 
 pub(super) fn add(all: &mut Functions) {
-    writing(all, "toJson", |value| json::write(value, HTML));
-    writing(all, "toPrettyJson", |value| json::write(value, PRETTY));
-    writing(all, "toYaml", to_yaml);
+    writing(all, "toJson", |_, value| json::write(value, HTML));
+    writing(all, "toPrettyJson", |_, value| json::write(value, PRETTY));
+    writing(all, "toYaml", cached_yaml);
 
     for name in ["toRawJson", "mustToRawJson"] {
         all.add(name, &[ANY], |cx, args| {
@@ -77,16 +77,20 @@ fn parsed(cx: &Context<'_>, value: Value) -> Value {
 }
 
 /// Registers an encoder that returns an empty string on failure, and its `must` variant.
-fn writing(all: &mut Functions, name: &str, write: fn(&Value) -> Result<String, Failure>) {
+fn writing(
+    all: &mut Functions,
+    name: &str,
+    write: fn(&Context<'_>, &Value) -> Result<String, Failure>,
+) {
     all.add(name, &[ANY], move |cx, args| {
         limits::check_expanded(cx, args.get(0))?;
-        let text = write(args.get(0)).unwrap_or_default();
+        let text = write(cx, args.get(0)).unwrap_or_default();
         charged_string(cx, text)
     });
     let must = format!("mustT{}", name.strip_prefix('t').unwrap_or(name));
     all.add(&must, &[ANY], move |cx, args| {
         limits::check_expanded(cx, args.get(0))?;
-        let text = write(args.get(0))?;
+        let text = write(cx, args.get(0))?;
         charged_string(cx, text)
     });
 }
@@ -102,12 +106,30 @@ pub(crate) fn to_yaml(value: &Value) -> Result<String, Failure> {
     Ok(text.strip_suffix('\n').unwrap_or(&text).to_owned())
 }
 
+/// Like [`to_yaml`]. Library charts return values from helpers as YAML, and so print the same ones
+/// many times. The result depends only on their JSON, which is much cheaper to write.
+fn cached_yaml(cx: &Context<'_>, value: &Value) -> Result<String, Failure> {
+    let Some(host) = cx.host::<Rendering>() else {
+        return to_yaml(value);
+    };
+    let json = json::write(value, Style::default())?;
+    if let Some(text) = host.yaml.printed.borrow().get(&json) {
+        return Ok(text.clone());
+    }
+
+    let text = to_yaml(value)?;
+    if host.yaml.reserve(json.len() + text.len()) {
+        host.yaml.printed.borrow_mut().insert(json, text.clone());
+    }
+    Ok(text)
+}
+
 /// Parses YAML. Cached per render, because charts often parse the same helper output
 /// repeatedly. Templates see the inner error as a value; an exceeded limit ends the render.
 fn from_yaml(cx: &Context<'_>, args: &Args) -> Result<Result<Value, String>, Failure> {
     let host = cx.host::<Rendering>();
     if let Some(host) = &host
-        && let Some(known) = host.read.get(args.bytes(0))
+        && let Some(known) = host.yaml.get(args.bytes(0))
     {
         return Ok(Ok(known));
     }
@@ -123,7 +145,7 @@ fn from_yaml(cx: &Context<'_>, args: &Args) -> Result<Result<Value, String>, Fai
 
     let value = tree::value(&node);
     if let Some(host) = &host {
-        host.read.keep(args.bytes(0), node);
+        host.yaml.keep(args.bytes(0), node);
     }
 
     Ok(Ok(value))
@@ -132,10 +154,12 @@ fn from_yaml(cx: &Context<'_>, args: &Args) -> Result<Result<Value, String>, Fai
 /// Maximum total size of the inputs cached during one render.
 const CACHE_LIMIT: usize = 4 << 20;
 
-/// The `fromYaml` results of one render.
+/// The `fromYaml` and `toYaml` results of one render.
 #[derive(Debug, Default)]
 pub(crate) struct YamlCache {
     known: RefCell<FxHashMap<Box<[u8]>, Parsed>>,
+    /// The YAML for each JSON text.
+    printed: RefCell<FxHashMap<String, String>>,
     bytes: Cell<usize>,
 }
 
@@ -150,10 +174,17 @@ impl YamlCache {
         Some(data.get_or_init(|| tree::data(node)).to_value())
     }
 
-    fn keep(&self, text: &[u8], node: Node) {
-        let bytes = self.bytes.get() + text.len();
+    /// Counts more bytes as cached, if they are within the limit.
+    fn reserve(&self, more: usize) -> bool {
+        let bytes = self.bytes.get() + more;
         if bytes <= CACHE_LIMIT {
             self.bytes.set(bytes);
+        }
+        bytes <= CACHE_LIMIT
+    }
+
+    fn keep(&self, text: &[u8], node: Node) {
+        if self.reserve(text.len()) {
             self.known
                 .borrow_mut()
                 .insert(text.into(), (node, OnceCell::new()));

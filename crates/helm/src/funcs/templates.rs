@@ -2,11 +2,12 @@
 
 use std::borrow::Cow;
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gotmpl::value::Str;
 use gotmpl::{Context, Failure, Functions, MissingKey, Value};
+use rustc_hash::FxHashMap;
 
 use super::serial::YamlCache;
 use super::unstable::Unstable;
@@ -46,9 +47,9 @@ pub struct Rendering {
     pub(crate) parsed_keys: RefCell<Option<crate::reads::Names>>,
     /// The calls that may produce or transform random values, if they are traced.
     pub(crate) trace: RefCell<Option<super::trace::Trace>>,
-    included: RefCell<HashMap<String, usize>>,
-    /// The `fromYaml` cache.
-    pub(super) read: YamlCache,
+    included: RefCell<FxHashMap<String, usize>>,
+    /// The `fromYaml` and `toYaml` cache.
+    pub(super) yaml: YamlCache,
     pub(crate) crd_files: Arc<CrdFiles>,
 }
 

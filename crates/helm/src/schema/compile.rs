@@ -1,9 +1,8 @@
 //! Compiles a JSON Schema into rules.
 
-use std::collections::HashMap;
-
 use gostd::regexp::Regexp;
 use gostd::strconv::{parse_float, quote};
+use rustc_hash::FxHashMap;
 use yaml::{FileId, Node, Tag};
 
 use super::address::{join, scheme, split, steps, unescaped};
@@ -34,12 +33,12 @@ pub(super) fn compile(text: &[u8]) -> Result<Rules, Problem> {
     let mut compiler = Compiler {
         draft,
         rules: Vec::new(),
-        known: HashMap::new(),
+        known: FxHashMap::default(),
         todo: Vec::new(),
-        resources: HashMap::new(),
-        anchors: HashMap::new(),
-        dynamic: HashMap::new(),
-        bases: HashMap::new(),
+        resources: FxHashMap::default(),
+        anchors: FxHashMap::default(),
+        dynamic: FxHashMap::default(),
+        bases: FxHashMap::default(),
     };
     let base = compiler.names(&root, ROOT, 0)?;
     compiler.resources.insert(ROOT.to_owned(), &root);
@@ -149,13 +148,13 @@ struct Compiler<'n> {
     draft: u16,
     rules: Vec<Rule>,
     /// Rules keyed by the address of their node.
-    known: HashMap<usize, Id>,
+    known: FxHashMap<usize, Id>,
     todo: Vec<Todo<'n>>,
-    resources: HashMap<String, &'n Node>,
-    anchors: HashMap<(String, String), &'n Node>,
+    resources: FxHashMap<String, &'n Node>,
+    anchors: FxHashMap<(String, String), &'n Node>,
     /// The number of `$dynamicAnchor` declarations per name.
-    dynamic: HashMap<String, usize>,
-    bases: HashMap<usize, String>,
+    dynamic: FxHashMap<String, usize>,
+    bases: FxHashMap<usize, String>,
 }
 
 fn node_address(node: &Node) -> usize {

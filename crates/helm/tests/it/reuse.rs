@@ -54,3 +54,9 @@ fn each_parsed_crd_is_a_copy() {
     let template = r#"{{ set (fromYaml $text).spec "b" 2 }} {{ (fromYaml $text).spec }}"#;
     assert_eq!(render("spec: {a: 1}", template), "map[a:1 b:2] map[a:1]");
 }
+
+#[test]
+fn a_changed_map_is_printed_again() {
+    let template = r#"{{ $m := dict "a" 1 }}{{ toYaml $m }}, {{ set $m "a" "1" | toYaml }}"#;
+    assert_eq!(render("", template), r#"a: 1, a: "1""#);
+}

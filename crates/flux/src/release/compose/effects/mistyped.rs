@@ -51,8 +51,9 @@ impl Experiment<'_> {
 
     /// Whether a string has the effect of `true`, or at least adds to what `false` renders.
     fn is_truthy(&self, path: &ValuePath) -> bool {
-        let [on, off] = [true, false].map(|flag| self.render_with(path, Data::Bool(flag)));
-        on.as_ref() == Some(&self.reads.texts) && off.is_some_and(|off| off != self.reads.texts)
+        let render = |flag| self.render_with(path, Data::Bool(flag));
+        render(true).is_some_and(|on| on == self.reads.texts)
+            && render(false).is_some_and(|off| off != self.reads.texts)
     }
 
     /// Whether the chart prints a number as it is written only if it is quoted.
