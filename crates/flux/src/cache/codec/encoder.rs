@@ -20,6 +20,9 @@ pub(in crate::cache) struct Encoder {
     has_undeclared_file: bool,
     collections: Vec<u8>,
     collection_numbers: FxHashMap<Box<[u8]>, usize>,
+    /// The numbers of public collections by address, because CRDs share most of theirs. Holding
+    /// the value keeps its address from being reused.
+    shared: FxHashMap<usize, (usize, Value)>,
     first_span: Option<Span>,
 }
 
@@ -103,6 +106,11 @@ impl Encoder {
             self.put(&(node.style, node.tagging));
         }
 
+        let address = address(&node.value).filter(|_| self.in_public);
+        if let Some(&(number, _)) = address.and_then(|address| self.shared.get(&address)) {
+            return self.number(number);
+        }
+
         let start = self.out.len();
         match &node.value {
             Value::Scalar(text) => return self.string(text),
@@ -118,11 +126,15 @@ impl Encoder {
                 }
             }
         }
-        self.move_to_collections(start);
+
+        let number = self.move_to_collections(start);
+        if let Some(address) = address {
+            self.shared.insert(address, (number, node.value.clone()));
+        }
     }
 
     /// Replaces the output from `start` with its number in the table of collections.
-    fn move_to_collections(&mut self, start: usize) {
+    fn move_to_collections(&mut self, start: usize) -> usize {
         let encoded = &self.out[start..];
         let known = self.collection_numbers.get(encoded).copied();
         let number = known.unwrap_or_else(|| {
@@ -133,6 +145,7 @@ impl Encoder {
         });
         self.out.truncate(start);
         self.number(number);
+        number
     }
 
     /// Returns the record and its strings that are not public, or `None` if a span refers to an
@@ -162,5 +175,14 @@ impl Encoder {
             .into_iter()
             .filter_map(|(text, is_private)| is_private.then_some(text));
         (!self.has_undeclared_file).then(|| (self.out, private.collect()))
+    }
+}
+
+/// Returns the address of the children of a collection that has some.
+fn address(value: &Value) -> Option<usize> {
+    match value {
+        Value::Sequence(items) if !items.is_empty() => Some(items.as_ptr().addr()),
+        Value::Mapping(entries) if !entries.is_empty() => Some(entries.as_ptr().addr()),
+        _ => None,
     }
 }

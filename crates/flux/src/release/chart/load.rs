@@ -14,6 +14,7 @@ use super::manual::ManualCache;
 use super::{BuildMetadata, ChartRequest};
 use crate::Settings;
 use crate::release::chart::data;
+use crate::release::sharing::Interner;
 use crate::support::memo::{Digest, Memo, lock};
 
 /// Charts by their content. Versions and tags are resolved again in each render.
@@ -80,12 +81,17 @@ impl LoadedChart {
 
     /// Parses and caches the CRDs in a file of `crds/`. Other kinds are ignored. All their nodes
     /// have the `span` of the first call, so that one release can share them without a copy.
-    pub fn crds(&self, file: &helm::chart::File, span: Span) -> ParsedCrds {
+    pub fn crds(
+        &self,
+        file: &helm::chart::File,
+        span: Span,
+        interner: &mut Interner,
+    ) -> ParsedCrds {
         if let Some(parsed) = lock(&self.crds).get(&file.name) {
             return parsed.clone();
         }
         // Parse outside the lock: CRDs are large, and duplicate work is harmless.
-        let parsed = parse_crds(&file.data, span).map_err(|error| {
+        let parsed = parse_crds(&file.data, span, interner).map_err(|error| {
             eco_format!(
                 "failed to parse CustomResourceDefinitions from {}: {error}",
                 file.name
@@ -96,7 +102,11 @@ impl LoadedChart {
     }
 }
 
-fn parse_crds(bytes: &[u8], span: Span) -> Result<Arc<[Node]>, yaml::Error> {
+fn parse_crds(
+    bytes: &[u8],
+    span: Span,
+    interner: &mut Interner,
+) -> Result<Arc<[Node]>, yaml::Error> {
     // The lossy conversion is much slower, even for valid input.
     let text = str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Into::into);
     let documents = yaml::parse(&text, FileId::NONE, &Limits::MANIFEST)?;
@@ -106,6 +116,7 @@ fn parse_crds(bytes: &[u8], span: Span) -> Result<Arc<[Node]>, yaml::Error> {
         .map(|node| {
             let mut node = yaml::into_canonical(node)?;
             node.each_span(&mut |own| *own = span);
+            interner.share(&mut node);
             Ok(node)
         })
         .collect()

@@ -14,6 +14,7 @@ use yaml::{FileId, Node, Span};
 use super::post_render::{Document, PostRender, Strategy};
 use super::{Request, chart_span};
 use crate::release::chart::LoadedChart;
+use crate::release::sharing::{Interner, relocated};
 
 /// The labels that identify an object's HelmRelease.
 const ORIGIN_LABELS: [&str; 2] = [
@@ -63,12 +64,16 @@ pub(super) fn objects(
         }
     }
 
+    let mut interner = Interner::default();
     for mut document in post.run(manifests, hooks)? {
         document.node.each_span(&mut |node_span| {
             if node_span.is_none() || post.is_rendered(*node_span) {
                 *node_span = span;
             }
         });
+        if kubeapi::Crd::read(&document.node).is_some() {
+            interner.share(&mut document.node);
+        }
         nodes.push(document);
     }
 
@@ -189,20 +194,19 @@ fn crds(request: &Request<'_>, output: &Output, span: Span) -> Result<Vec<Docume
     }
 
     let mut documents = Vec::new();
+    let mut interner = Interner::default();
     for file in &output.crds {
         let template = template(request.loaded, &file.name, true);
-        for node in request.loaded.crds(file, span)?.iter() {
-            let mut node = node.clone();
+        for node in request.loaded.crds(file, span, &mut interner)?.iter() {
+            let mut node = if node.span == span {
+                node.clone()
+            } else {
+                relocated(node, span)
+            };
             let key = request.key;
             set_labels(&mut node, &origin_labels(&key.namespace, &key.name));
-
-            let relocated = if node.span == span {
-                node.get_mut("metadata")
-            } else {
-                Some(&mut node)
-            };
-            if let Some(relocated) = relocated {
-                relocated.each_span(&mut |own| *own = span);
+            if let Some(metadata) = node.get_mut("metadata") {
+                metadata.each_span(&mut |own| *own = span);
             }
 
             documents.push(Document {
