@@ -82,10 +82,6 @@ kinds:
     unless: object.spec.target.creationPolicy != 'Owner' || object.spec.externalSecretSpec.target.creationPolicy != 'Owner'
     deletesCreated: true
     ownsCreated: true
-  - group: external-secrets.io
-    kind: [ExternalSecret, ClusterExternalSecret]
-    unless: "!(object.spec.?externalSecretSpec.orValue(object.spec).target.creationPolicy in ['Orphan', 'Owner'])"
-    exclusive: [ConfigMap, Secret]
   # pkg/controllers/externalsecret/externalsecret_controller_template.go: each refresh replaces all data.
   - group: external-secrets.io
     kind: [ExternalSecret, ClusterExternalSecret]
@@ -93,6 +89,7 @@ kinds:
       [object.spec.?externalSecretSpec.orValue(object.spec)].exists(spec,
         !(spec.target.creationPolicy in ['Orphan', 'Owner']) || spec.refreshPolicy == 'CreatedOnce' || string(spec.refreshInterval).matches('^[0hms]+$'))
     writes: "*"
+    exclusive: ConfigMap
   # `shouldRefresh` in externalsecret_controller.go. In some releases before v1, an edit overrides an interval of 0.
   - group: external-secrets.io
     kind: ExternalSecret

@@ -43,6 +43,8 @@ kinds:
         - name: no-targets
           field: spec.rules.mutate
           when: size(self) > 0 && !has(self.targets) && (self.mutateExistingOnPolicyUpdate || object.spec.mutateExistingOnPolicyUpdate)
+          versions: ">=1.10"
+          chartVersions: ">=3"
           problem: has no `targets` for `mutateExistingOnPolicyUpdate`
           help: add `targets`, or remove that setting
         - name: webhook-timeout
@@ -82,7 +84,7 @@ kinds:
           problem: filters by user, which background scans cannot
           help: &foreground "set `spec.background: false`"
         - name: user-variable
-          field: spec.rules.preconditions|validate|mutate|generate.**
+          field: spec.rules.preconditions|validate.**
           when: >-
             type(self) == string && ['{{', '{{ '].exists(start, self.startsWith(start)
             && ['request.userInfo', 'request.roles', 'request.clusterRoles', 'serviceAccountName'].exists(name, self.startsWith(start + name)))

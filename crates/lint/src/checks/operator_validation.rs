@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use catalog::internal::{Objection, Undecided};
+use config::Level;
 use ecow::eco_format;
 use link::internal::{self, Installation, resource};
 use link::{Deployed, Linked};
@@ -21,9 +22,22 @@ pub(crate) fn check_objects(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
     for (group, kind) in BTreeSet::from_iter(kinds) {
         for object in linked.objects_of_kind(group, kind) {
-            report(object, &objections(linked, object, None), None, sink);
+            let mut found = objections(linked, object, None);
+            found.retain(|it| !has_schema_problem(linked, object, &it.value));
+            report(object, &found, None, sink);
         }
     }
+}
+
+/// Whether a value or one of its keys is reported already. A misspelt field is also a missing one.
+fn has_schema_problem(linked: &Linked<'_>, object: Deployed<'_>, value: &Node) -> bool {
+    let is_at = |span| value.span == span || value.entries().iter().any(|it| it.key.span == span);
+    linked.validation.diagnostics.iter().any(|it| {
+        it.object == Some(object.id)
+            && matches!(it.level, Level::Error | Level::Warning)
+            && !it.is_silent
+            && is_at(it.span)
+    })
 }
 
 /// Checks the objects that a change edits against their versions in the base.
