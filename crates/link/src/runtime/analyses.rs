@@ -8,7 +8,8 @@ use yaml::Span;
 use crate::graph::order::Order;
 use crate::lookup::linked::Linked;
 use crate::runtime::{
-    admission_window, authorization, hook_order, quota, readiness, value_keys, webhooks,
+    admission_window, authorization, hook_order, quota, readiness, registered_webhooks, value_keys,
+    webhooks,
 };
 use crate::types::{
     Backend, EdgeKind, Event, Phase, Reason, RuntimeAnalysis, WindowOrder, waits_for,
@@ -19,7 +20,7 @@ impl Linked<'_> {
     pub(crate) fn analyse_runtime(&self) -> RuntimeAnalysis {
         RuntimeAnalysis {
             webhooks: webhooks::collect(self),
-            registered_webhooks: super::registered_webhooks::collect(self),
+            registered_webhooks: registered_webhooks::collect(self),
             windows: Vec::new(),
             quota_violations: quota::violations(self),
             hook_conflicts: hook_order::conflicts(self),

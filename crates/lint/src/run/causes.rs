@@ -1,8 +1,10 @@
-//! Merges the report of an invalid value into that of the substitution which made it invalid.
+//! Merges the report of an invalid value into that of the substitution which made it invalid, and
+//! drops the warnings that repeat a rejection.
 
 use std::borrow::BorrowMut;
 
 use config::Config;
+use rustc_hash::FxHashSet;
 use yaml::SourceMap;
 
 use crate::Severity;
@@ -74,6 +76,30 @@ pub(crate) fn merge_into_causes<T: BorrowMut<Diagnostic>>(
 
     let mut merged = merged.into_iter();
     items.retain(|_| merged.next() != Some(true));
+}
+
+/// Drops each warning that a controller cannot read a value, if the API server already rejects it.
+pub(crate) fn drop_repeated_rejections(items: &mut Vec<Diagnostic>) {
+    let value = |diagnostic: &Diagnostic| {
+        if properties(diagnostic.rule).invalid_value != Some(InvalidValue::Symptom) {
+            return None;
+        }
+        Some((diagnostic.object.clone()?, diagnostic.location()?))
+    };
+
+    // All values of a chart's object share one location.
+    let rejected: FxHashSet<_> = items
+        .iter()
+        .filter(|it| it.severity == Severity::Error && properties(it.rule).validates_objects)
+        .filter(|it| !it.components.iter().any(|key| key.kind.installs_chart()))
+        .filter_map(value)
+        .collect();
+
+    items.retain(|diagnostic| {
+        diagnostic.severity != Severity::Warning
+            || properties(diagnostic.rule).validates_objects
+            || value(diagnostic).is_none_or(|it| !rejected.contains(&it))
+    });
 }
 
 /// Whether a span covers one value, rather than a mapping that has other fields too.

@@ -194,6 +194,7 @@ pub fn check_ungrouped(linked: &Linked<'_>, options: &CheckOptions<'_>) -> Check
     let mut suppressed = suppressions.apply(&mut diagnostics);
     causes::merge_into_causes(&mut diagnostics, config, source_map);
     causes::merge_into_causes(&mut suppressed, config, source_map);
+    causes::drop_repeated_rejections(&mut diagnostics);
 
     let removed = suppressed.par_iter_mut().map(|it| &mut it.finding);
     diagnostics
