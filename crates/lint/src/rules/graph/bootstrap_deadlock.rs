@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ecow::{EcoString, eco_format};
-use link::{Deadlock, Linked};
+use link::{ClusterResourceRef, Deadlock, Linked};
 use rustc_hash::FxHashMap;
 
 use crate::advice::deadlock::{Advice, Planner};
@@ -12,7 +12,7 @@ use crate::compat::legacy;
 use crate::framework::package_advice::PackageAdvice;
 use crate::framework::supersession::Topic;
 use crate::message::{Message, message};
-use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, Status, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-G002",
@@ -75,11 +75,35 @@ fn topics(deadlock: &Deadlock) -> impl Iterator<Item = Topic> {
     deadlock.imports.iter().copied().map(Topic::BlockedImport)
 }
 
+/// Whether a deadlock that spares a running cluster awaits only what one of the base awaits too.
+/// Its members may have changed, but its remedy has not.
+fn has_old_cause(head: &Linked<'_>, base: &Linked<'_>, deadlock: &Deadlock) -> bool {
+    let own = awaited(head, deadlock);
+    deadlock.rebuild_only
+        && !own.is_empty()
+        && base
+            .deadlocks
+            .iter()
+            .any(|old| own.is_subset(&awaited(base, old)))
+}
+
+fn awaited<'a>(linked: &'a Linked<'_>, deadlock: &Deadlock) -> BTreeSet<&'a ClusterResourceRef> {
+    let imports = deadlock
+        .imports
+        .iter()
+        .filter_map(|at| linked.imports.get(*at));
+    imports.map(|import| &import.place).collect()
+}
+
 fn report(linked: &Linked<'_>, deadlock: &Deadlock, advice: Option<&Advice>, sink: &mut Sink<'_>) {
+    let is_existing = sink
+        .change()
+        .is_some_and(|change| has_old_cause(linked, change.base, deadlock));
     let members = deadlock.on_circle.iter().chain(&deadlock.others).copied();
     let mut report = sink
         .report(members, message(linked, deadlock))
         .covers(topics(deadlock))
+        .known_status(is_existing.then_some(Status::Existing))
         .key(legacy::g002(linked, &deadlock.on_circle));
     if let Some(span) = deadlock.circle.iter().find_map(|wait| wait.span) {
         report = report.at(span);

@@ -12,7 +12,7 @@ use yaml::Span;
 use crate::advice::correction::{Correction, Site};
 use crate::advice::misspelt_variable::{self, Spellings};
 use crate::message::message;
-use crate::{Evidence, FindingSource, Rule, Severity, Sink, phrases};
+use crate::{Evidence, FindingSource, Rule, Severity, Sink, Status, phrases};
 
 pub(crate) const RULE: Rule = Rule {
     id: "FL-S007",
@@ -90,6 +90,13 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             continue;
         };
 
+        // A further user of an old line loses nothing, unless it sets the intended variable.
+        let is_existing = base.as_ref().is_some_and(|base| {
+            base.undefined.contains_key(name.as_str()) && base.common(name).is_some()
+        }) && users.iter().all(|(_, _, scope, correction)| {
+            !scope.is_open && !scope.values.contains_key(correction.new.as_str())
+        });
+
         let is_clear = users.iter().all(|(.., it)| it.is_clear);
         let spans = users
             .iter()
@@ -98,6 +105,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
         let message = message!("variable `${{{name}}}` in {object} is probably misspelled");
         sink.report(users.iter().map(|(at, ..)| *at), message)
             .key(name)
+            .known_status(is_existing.then_some(Status::Existing))
             .object(&used.object)
             .at(used.span)
             .detail(reason)
