@@ -303,6 +303,19 @@ impl<'a> Failure<'a> {
             return None;
         }
 
+        // The namespace `shop-app` may be named after the domain `shop.app`, whose hosts routes serve.
+        let mut routes = head
+            .objects_of_kind("networking.k8s.io", "Ingress")
+            .chain(head.objects_of_kind("gateway.networking.k8s.io", "HTTPRoute"));
+        let serves_host = |route: Deployed<'_>| {
+            route
+                .field(&["spec"])
+                .is_some_and(|spec| link::internal::has_value(spec, &call.host))
+        };
+        if names_namespace && namespace.contains('.') && routes.any(serves_host) {
+            return None;
+        }
+
         let similar = services
             .iter()
             .find(|(home, own)| own == name || home == namespace && is_typo(own, name));
