@@ -9,6 +9,7 @@ use yaml::Node;
 use super::Revision;
 use crate::checks::facts::{Basis, Violation, describe};
 use crate::message::message;
+use crate::words;
 
 /// Whether a mount may provide a path, or a file in that directory.
 fn is_provided(revision: &Revision<'_>, path: &str) -> bool {
@@ -104,6 +105,11 @@ pub(super) fn moved_path(old: &Revision<'_>, new: &Revision<'_>) -> Option<Viola
             continue;
         };
         if old.paths.contains_key(key) || is_provided(new, path) || path.starts_with("/dev/") {
+            continue;
+        }
+
+        // A command that becomes a script starts with a shell of the image.
+        if words::SHELLS.matches(path.rsplit('/').next().unwrap_or_default()) {
             continue;
         }
 
