@@ -33,7 +33,7 @@ controllers:
                 auto.exists(it, own[it] in ['1', 't', 'T', 'true', 'True', 'TRUE'])
                 || self.options.all == 'true' && auto.all(it, !(it in own) || own[it] == '')
                 || own[self.options.search] == 'true' && target.annotations[self.options.match] == 'true'))))
-      help: 'give the workload the annotation `reloader.stakater.com/auto: "true"`'
+      help: 'give the workload the annotation `reloader.stakater.com/auto: "true"`, unless `--auto-annotation` renames it'
       skips:
         # The chart adds the namespace of its release to the list.
         - when: >-
