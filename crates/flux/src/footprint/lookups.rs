@@ -165,7 +165,8 @@ fn of_tree(tree: Option<Tree>) -> Option<Digest> {
 /// Returns the digest of the names and contents of all files, unless they are unreadable or large.
 pub fn digest_of_tree(tree: &Tree) -> Option<Digest> {
     let (mut digester, mut files) = (Digester::default(), Vec::new());
-    digester.add(tree.origin(""));
+    // An empty tree must differ from a missing one.
+    digester.add("tree");
     let mut visit = |path: &str, kind| {
         digester.add((path, kind));
         files.extend((kind == Kind::File).then(|| path.to_owned()));

@@ -79,10 +79,21 @@ impl Inputs {
             return;
         }
 
-        let origin = |path: &EcoString| String::from(artifact.origin(path));
-        self.paths
-            .extend(trace.read.iter().chain(trace.probed.keys()).map(origin));
-        self.directories.extend(trace.listed.iter().map(origin));
+        // An inline patch is tried as a path too, and it may have the values of a Secret.
+        let origin = |path: &EcoString| {
+            let is_inline =
+                (path.contains('\n') || path.contains(": ")) && artifact.probe(path).is_none();
+            (!is_inline).then(|| String::from(artifact.origin(path)))
+        };
+        self.paths.extend(
+            trace
+                .read
+                .iter()
+                .chain(trace.probed.keys())
+                .filter_map(origin),
+        );
+        self.directories
+            .extend(trace.listed.iter().filter_map(origin));
     }
 }
 

@@ -63,7 +63,7 @@ spec:
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
-  - {target: {name: patched}, patch: '[{op: add, path: /data/a, value: b}]'}
+  - {target: {name: patched}, patch: '- {op: add, path: /data/a, value: b}'}
 === apps/spare/kustomization.yaml
 resources: [thing.yaml]
 === apps/spare/thing.yaml
@@ -299,11 +299,13 @@ impl Fleet {
                 ]
                 .concat(),
             );
+
+            // Two formats have a line with the duration.
             for format in formats {
                 let text = reports.read(format);
                 run.answer.extend(
                     text.split_inclusive('\n')
-                        .filter(|it| !it.contains("elapsedMs")),
+                        .filter(|it| !it.contains("elapsedMs") && !it.starts_with("<sub>")),
                 );
             }
             run
