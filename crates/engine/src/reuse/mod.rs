@@ -182,6 +182,12 @@ impl Reuse {
         let mut inputs = inputs.clone()?;
         inputs.merge(more);
 
+        // They add nothing then, and a failed build tries the lines of a stray file as paths.
+        if inputs.reads_any_file {
+            inputs.paths.clear();
+            inputs.directories.clear();
+        }
+
         let mut schemas = Vec::new();
         if !snapshots[0].config().schemas.is_empty() {
             schemas = crate::render::schemas::paths_of(rendered);

@@ -179,7 +179,14 @@ impl Fixture {
     }
 
     fn report(&self, flags: &[&str]) -> serde_json::Value {
-        let text = self.run(&[&["check", "-v", "--format", "json"], flags].concat());
+        // A shard uses no stored result, which would make the builds unnecessary.
+        let text = self.run(
+            &[
+                &["check", "-v", "--format", "json", "--shard", "1/1"],
+                flags,
+            ]
+            .concat(),
+        );
         let mut report: serde_json::Value = serde_json::from_str(&text).unwrap();
         report["elapsedMs"].take();
         report
