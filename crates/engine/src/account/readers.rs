@@ -98,6 +98,8 @@ pub(crate) struct Unrendered {
     readers: Vec<Reader>,
     /// The files that readers list, each with the indices of those readers.
     listed: BTreeMap<EcoString, Vec<(usize, Certainty)>>,
+    /// The directories in which a new file can join `listed`, each after the index of its reader.
+    searched: Vec<(usize, EcoString)>,
     reaches: Vec<(usize, Reach)>,
     /// The directories for [`Reach::Unexplained`].
     unexplained: Vec<EcoString>,
@@ -143,6 +145,7 @@ impl Unrendered {
             rendered: BTreeMap::new(),
             readers: Vec::new(),
             listed: BTreeMap::new(),
+            searched: Vec::new(),
             reaches: Vec::new(),
             unexplained: unexplained.map(|group| group.directory.clone()).collect(),
         }
@@ -169,6 +172,14 @@ impl Unrendered {
             .iter()
             .filter(move |(_, readers)| readers.iter().any(is_own))
             .map(|(path, _)| path)
+    }
+
+    /// Iterates over the directories in which the readers in an entrypoint look for files.
+    pub fn searched_in(&self, entrypoint: &str) -> impl Iterator<Item = &EcoString> {
+        self.searched
+            .iter()
+            .filter(move |(index, _)| self.readers[*index].entrypoint == entrypoint)
+            .map(|(_, directory)| directory)
     }
 
     /// Whether a rendered build reads this very file.
@@ -262,7 +273,7 @@ impl Unrendered {
         }
     }
 
-    /// Adds a reader, which the following calls of `lists` and `reaches` refer to.
+    /// Adds a reader, which the following calls of `lists`, `searches` and `reaches` refer to.
     pub(super) fn add(&mut self, reader: Reader) -> &mut Self {
         self.readers.push(reader);
         self
@@ -282,6 +293,11 @@ impl Unrendered {
                     .push((index, certainty));
             }
         }
+    }
+
+    pub(super) fn searches(&mut self, directory: Option<EcoString>) {
+        let index = self.readers.len() - 1;
+        self.searched.extend(directory.map(|it| (index, it)));
     }
 
     pub(super) fn reaches(&mut self, reach: Reach) {

@@ -304,6 +304,7 @@ impl Search<'_> {
                 .listings
                 .of_unbuilt(files, root.map_or("", |root| root));
             found.lists(listed, Certainty::known_if(is_local));
+            found.searches(root.cloned());
         }
         for path in &files.ingredients.copied {
             found.lists(found.files_at(path), Certainty::Known);
@@ -359,6 +360,7 @@ impl Search<'_> {
             let reason = eco_format!("`{source}` may be built from this repository");
             let found = self.found.add(reader(reason));
             found.lists(found.listings.of_unbuilt(files, ""), Certainty::Possible);
+            found.searches(component.path().and_then(|it| vfs::normalize(it).ok()));
         }
 
         for publication in matching {
@@ -373,6 +375,7 @@ impl Search<'_> {
             if let Some(root) = &publication.directory {
                 let listed = found.listings.of_unbuilt(files, root);
                 found.lists(listed, Certainty::known_if(is_specific));
+                found.searches(Some(root.clone()));
             } else {
                 found.reaches(Reach::Deployable);
             }

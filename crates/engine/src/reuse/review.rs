@@ -114,6 +114,9 @@ impl Reuse {
 
                 // A review also accounts for the files of suspended and unrendered components.
                 let mut inputs = complete.footprint(path)?.inputs.clone()?;
+                inputs
+                    .directories
+                    .extend(readers.searched_in(path).map(String::from));
                 for file in readers.listed_in(path) {
                     inputs.paths.insert(file.into());
                     inputs

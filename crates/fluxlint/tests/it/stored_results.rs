@@ -423,6 +423,51 @@ fn a_secret_is_stored_under_no_digest_until_it_is_committed() {
 }
 
 #[test]
+fn a_new_file_of_a_published_artifact_reaches_its_cluster() {
+    const READER: &str = "\
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: OCIRepository
+metadata: {name: extra, namespace: flux-system}
+spec: {interval: 1m, url: 'oci://example.org/extra'}
+---
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: extra, namespace: flux-system}
+spec: {interval: 1m, prune: true, path: ./, sourceRef: {kind: OCIRepository, name: extra}}
+";
+    const PIPELINE: &str = "\
+jobs:
+  publish:
+    steps:
+      - run: flux push artifact oci://example.org/extra:latest --path=./extra
+";
+    const MANIFEST: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: extra}\n";
+
+    for path in ["./,", "./new,"] {
+        let fleet = Fleet::new();
+        let repo = &fleet.repo;
+        repo.write("clusters/west/extra.yaml", READER.replace("./,", path));
+        repo.write(".github/workflows/publish.yaml", PIPELINE);
+        repo.write("extra/old/map.yaml", MANIFEST);
+        repo.commit();
+        let review = || fleet.run(&[&REVIEW[..], &["--offline"]].concat());
+        fleet.toggle(README, "");
+        review();
+        assert_eq!(review().reused, 3);
+
+        // Another cluster builds the file, so it does not count as unread.
+        repo.write("extra/new/map.yaml", MANIFEST);
+        repo.write(
+            "apps/east/kustomization.yaml",
+            repo.read("apps/east/kustomization.yaml")
+                .replace("own.yaml", "own.yaml, ../../extra/new/map.yaml"),
+        );
+        let answer = review().answer;
+        assert!(answer.contains("may read `extra/new/map.yaml`"), "{answer}");
+    }
+}
+
+#[test]
 fn a_result_follows_what_the_host_answers() {
     use std::sync::atomic::{AtomicBool, Ordering};
     static HAS_MOVED: AtomicBool = AtomicBool::new(false);
