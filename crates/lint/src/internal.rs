@@ -25,7 +25,9 @@ pub use crate::query::alerting::accepting_dialects;
 pub use crate::query::connections::{ConnectionChange, Shift, changes as connection_changes};
 pub use crate::query::rejected::Rejected;
 pub use crate::query::setting::count_mentions;
-pub use crate::redact::{complete_fixes, is_untyped_document, mask_of, matcher, with_names_of};
+pub use crate::redact::{
+    complete_fixes, is_untyped_document, mask_of, matcher, with_names_of, written_secrets,
+};
 pub use crate::rules::ids::*;
 pub use crate::run::chart_values::{LocateValue, ValueQuery};
 pub use crate::run::comment::{commented_rules, has_permanent_comment};

@@ -17,6 +17,7 @@ mod revision;
 mod secrets;
 mod store;
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -164,10 +165,24 @@ impl Reuse {
         });
 
         // Whatever is rendered must be redacted with the secrets of all entrypoints.
-        if self.skipped.len() < count || snapshots.iter().any(|it| !it.entrypoints().is_empty()) {
+        if self.skipped.len() < count
+            || snapshots.iter().any(|it| !it.entrypoints().is_empty())
+            || self.may_reveal_secrets()
+        {
             self.skipped.retain(|_, it| !it.entry.has_derived_secrets);
         }
         self.skipped.len() == count
+    }
+
+    /// Whether a result was never searched for the derived secrets of another entrypoint, as when
+    /// the two were stored on different branches.
+    fn may_reveal_secrets(&self) -> bool {
+        let entries = || self.skipped.values().map(|it| &it.entry);
+        let results = LazyCell::new(|| Vec::from_iter(entries().map(Entry::digest_of_result)));
+        self.skipped.len() > 1
+            && entries()
+                .filter(|entry| entry.has_derived_secrets)
+                .any(|entry| results.iter().any(|it| !entry.clean_results.contains(it)))
     }
 
     /// Returns the entry of an entrypoint without a result, if it is the same in all snapshots.
@@ -204,6 +219,7 @@ impl Reuse {
             schemas,
             share: share.clone(),
             has_derived_secrets: secrets::has_derived(snapshots[0], rendered, share),
+            clean_results: Vec::new(),
             check: Default::default(),
             review: Default::default(),
             result: Value::Null,
@@ -225,15 +241,30 @@ impl Reuse {
             return;
         }
 
-        let save = |(index, rendered): (usize, &RenderedEntrypoint)| {
-            if let Some(entry) = entry(index, rendered)
-                && let Ok(value) = serde_json::to_value(&entry)
-                && !secrets::is_in(&value, snapshots, Some(rendered))
-            {
-                store.add(&rendered.entrypoint, entry.contents, &value);
-            }
+        let storable = |(index, rendered): (usize, &RenderedEntrypoint)| {
+            let entry = entry(index, rendered)?;
+            let value = serde_json::to_value(&entry).ok()?;
+            (!secrets::is_in(&value, snapshots, Some(rendered)))
+                .then(|| (rendered.entrypoint.clone(), entry))
         };
-        pool::install(|| head.entrypoints().par_iter().enumerate().for_each(save));
+        let rendered = head.entrypoints().par_iter().enumerate();
+        let mut entries: Vec<_> = pool::install(|| rendered.filter_map(storable).collect());
+
+        if entries.iter().any(|(_, it)| it.has_derived_secrets) {
+            // `confirm` has searched the results of the skipped entrypoints.
+            let skipped = self.skipped.values().map(|it| &it.entry);
+            let all = entries.iter().map(|(_, it)| it).chain(skipped);
+            let results = Vec::from_iter(all.map(Entry::digest_of_result));
+            for (_, entry) in entries.iter_mut().filter(|(_, it)| it.has_derived_secrets) {
+                entry.clean_results.clone_from(&results);
+            }
+        }
+
+        pool::install(|| {
+            entries
+                .into_par_iter()
+                .for_each(|(path, it)| store.add(&path, &it))
+        });
         store.set_entrypoints(&all_entrypoints(head));
     }
 }

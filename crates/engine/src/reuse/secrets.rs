@@ -1,9 +1,11 @@
 //! Keeps secrets out of stored results, and out of the reports that use them.
 
+use std::cell::LazyCell;
 use std::collections::HashSet;
 
 use flux::internal::Share;
 use kubeapi::internal::redact::{MASK, Matcher, recognisable_parts, secret_data};
+use lint::internal::written_secrets;
 use model::{Object, RenderedEntrypoint};
 use serde_json::Value;
 use yaml::Node;
@@ -74,14 +76,22 @@ pub(super) fn has_derived(
             .into_iter()
             .filter_map(|it| object.node.get(it));
 
-        // A line of an env file that lacks `NAME=` becomes a key.
-        let nodes = fields
-            .flat_map(Node::entries)
-            .flat_map(|it| [&it.key, &it.value]);
-        nodes.filter_map(Node::text).any(|text| {
-            let is_written =
-                |line: &str| manifest.as_ref().is_some_and(|it| it.text.contains(line));
-            is_secret(text) && !text.lines().all(is_written)
+        // It is not enough that the file contains a value. Behind an alias, in a flow mapping or
+        // on several lines, only the parser finds it.
+        let written =
+            LazyCell::new(|| manifest.as_deref().map(written_secrets).unwrap_or_default());
+        fields.flat_map(Node::entries).any(|entry| {
+            let (Some(key), Some(value)) = (entry.key.text(), entry.value.text()) else {
+                return true;
+            };
+
+            // A line of an env file that lacks `NAME=` becomes a key.
+            let has_key = || {
+                manifest
+                    .as_ref()
+                    .is_some_and(|it| it.text.contains(key.as_str()))
+            };
+            is_secret(key) && !has_key() || is_secret(value) && !written.contains(&value.as_str())
         })
     })
 }

@@ -29,10 +29,18 @@ pub(super) struct Entry {
     pub share: Arc<Share>,
     /// Whether the redactor learns secrets from its objects that its files do not show.
     pub has_derived_secrets: bool,
+    /// The results of the entrypoints that are known to have none of those secrets.
+    pub clean_results: Vec<Digest>,
     pub check: check::Facts,
     pub review: review::Facts,
     /// What the command reports about it.
     pub result: Value,
+}
+
+impl Entry {
+    pub fn digest_of_result(&self) -> Digest {
+        Digest::of(self.result.to_string())
+    }
 }
 
 fn write_share<S: Serializer>(share: &Share, serializer: S) -> Result<S::Ok, S::Error> {
@@ -75,8 +83,8 @@ impl Store {
     }
 
     /// Adds an entry, in place of one with the same `contents`.
-    pub fn add(&self, entrypoint: &str, contents: Digest, entry: &Value) {
-        let (label, old) = (format!("{:x?}\t", contents.0), self.read(entrypoint));
+    pub fn add(&self, entrypoint: &str, entry: &Entry) {
+        let (label, old) = (format!("{:x?}\t", entry.contents.0), self.read(entrypoint));
         let mut text = label.clone() + &serde_json::to_string(entry).unwrap_or_default();
         for line in old
             .lines()

@@ -468,6 +468,59 @@ jobs:
 }
 
 #[test]
+fn a_secret_that_only_the_parser_finds_is_masked_in_other_clusters() {
+    let bodies = [
+        format!("data: {{a: {}, b: eA==}}", STANDARD.encode(CANARY)),
+        format!("  annotations: {{a: &value {CANARY}}}\nstringData:\n  a: *value"),
+    ];
+    for body in bodies {
+        let fleet = Fleet::new();
+        let header =
+            "apiVersion: v1\nkind: Secret\nmetadata:\n  name: login\n  namespace: flux-system";
+        fleet
+            .repo
+            .write("clusters/west/login.yaml", format!("{header}\n{body}\n"));
+        fleet.repo.commit();
+        fleet.run(&["check", "--offline"]);
+
+        fleet.toggle(COPY, "north");
+        let answer = fleet.run(&["check", "--offline"]).answer;
+        assert!(
+            answer.contains("copy:") && !answer.contains(CANARY),
+            "{answer}"
+        );
+    }
+}
+
+#[test]
+fn a_secret_of_one_branch_is_masked_in_the_result_of_another() {
+    let fleet = Fleet::new();
+    let check = || fleet.run(&["check", "--offline"]);
+    fleet.toggle(COPY, "north");
+    assert!(check().answer.contains(CANARY));
+    fleet.toggle(COPY, "north");
+
+    fleet
+        .repo
+        .write("apps/west/login.env", format!("A={CANARY}\n"));
+    let (path, old, _) = GENERATOR;
+    fleet.toggle(
+        (
+            path,
+            old,
+            "secretGenerator: [{name: made, envs: [login.env]}]\ncomponents:",
+        ),
+        "west",
+    );
+    fleet.repo.commit();
+    check();
+    assert_eq!(check().reused, 3);
+
+    fleet.toggle(COPY, "north");
+    assert!(!check().answer.contains(CANARY));
+}
+
+#[test]
 fn a_result_follows_what_the_host_answers() {
     use std::sync::atomic::{AtomicBool, Ordering};
     static HAS_MOVED: AtomicBool = AtomicBool::new(false);

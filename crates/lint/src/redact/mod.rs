@@ -17,7 +17,7 @@ use crate::Finding;
 use crate::advice::fix;
 use crate::compat::message::{message_of, quotations};
 pub use mask::{SecretMask, is_untyped_document};
-pub use redactor::{Redactor, matcher, with_names_of};
+pub use redactor::{Redactor, matcher, with_names_of, written_secrets};
 
 /// Returns the mask of a file's lines, which is computed once.
 pub fn mask_of(file: &yaml::SourceFile) -> std::sync::Arc<SecretMask> {

@@ -46,20 +46,29 @@ pub(super) fn collect(
 
 /// Adds the values written in a manifest, which may be invalid and never rendered.
 fn add_file(values: &mut Values, file: &SourceFile, mask: &SecretMask) {
-    let mut seen = BTreeSet::new();
-    for (number, column) in mask.columns() {
-        let line = file.line(number as u32 + 1).unwrap_or_default();
-        let value = line.get(column..).unwrap_or_default();
-        if !seen.insert(value) {
-            continue;
-        }
-        let uncommented = value.split(" #").next().unwrap_or_default();
+    for value in masked_texts(file, mask) {
         values.add_value(value);
-        values.add_encoded(uncommented.trim().trim_matches(['"', '\'', ',']));
+        values.add_encoded(bare(value));
     }
     if file.name.to_ascii_lowercase().contains("kustomization") {
         values.add_urls(&file.text);
     }
+}
+
+/// Returns the masked end of each line.
+pub(super) fn masked_texts<'a>(file: &'a SourceFile, mask: &SecretMask) -> BTreeSet<&'a str> {
+    let mut texts = BTreeSet::new();
+    for (number, column) in mask.columns() {
+        let line = file.line(number as u32 + 1).unwrap_or_default();
+        texts.insert(line.get(column..).unwrap_or_default());
+    }
+    texts
+}
+
+/// Removes the comment and the quotes from the end of a line.
+pub(super) fn bare(text: &str) -> &str {
+    let uncommented = text.split(" #").next().unwrap_or_default();
+    uncommented.trim().trim_matches(['"', '\'', ','])
 }
 
 /// Adds the data of rendered Secrets and the credentials of sources.

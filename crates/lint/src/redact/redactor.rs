@@ -130,6 +130,12 @@ impl Redactor {
     }
 }
 
+/// Returns the values that a redactor learns from the text of a file, without rendering it.
+pub fn written_secrets(file: &SourceFile) -> Vec<&str> {
+    let texts = origins::masked_texts(file, &plaintext(file));
+    texts.into_iter().map(origins::bare).collect()
+}
+
 /// Returns the matcher of a redactor, to combine it with others.
 pub fn matcher(redactor: &Redactor) -> &Matcher {
     &redactor.matcher
