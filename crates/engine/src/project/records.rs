@@ -153,7 +153,7 @@ impl Records {
     }
 
     /// Reports the records that have no effect.
-    pub fn notices(&self, project: &Project, entrypoints: &[RenderedEntrypoint]) -> Vec<Notice> {
+    pub fn notices(&self, project: &Project, entrypoints: &[&EcoString]) -> Vec<Notice> {
         let mut messages = Vec::new();
         for entrypoint in self.for_analysis.keys() {
             if project.tree.probe(entrypoint).is_none() {
@@ -165,7 +165,7 @@ impl Records {
         }
 
         if let (Some(root), None, None) = (project.root(), project.revision(), &project.records) {
-            for path in entrypoints.iter().map(|it| path_of(&it.entrypoint)) {
+            for path in entrypoints.iter().map(|it| path_of(it)) {
                 if project.tree.probe(&path).is_none()
                     && root.join(&path).symlink_metadata().is_ok()
                 {

@@ -270,7 +270,8 @@ impl Project {
 
         let mut notices = schemas::load(self, fetcher.as_deref(), &mut repository.worlds)?;
         notices.extend(self.notices());
-        notices.extend(records.notices(self, &repository.worlds));
+        let entrypoints = crate::reuse::directories(&repository.worlds, &files.footprints);
+        notices.extend(records.notices(self, &entrypoints));
 
         let directory = self.root().filter(|_| self.revision().is_none());
         notices.extend(crate::project::catalog::skipped_files(

@@ -277,12 +277,16 @@ fn common_context(snapshots: &[&Snapshot], entrypoint: &str) -> Option<Digest> {
 
 /// Returns the directories of the entrypoints of a snapshot, including those that it skips.
 pub fn all_entrypoints(snapshot: &Snapshot) -> Vec<&EcoString> {
-    match snapshot.footprints() {
-        [] => snapshot
-            .entrypoints()
-            .iter()
-            .map(|it| &it.entrypoint)
-            .collect(),
+    directories(snapshot.entrypoints(), snapshot.footprints())
+}
+
+/// Like [`all_entrypoints`], before there is a snapshot.
+pub(crate) fn directories<'a>(
+    rendered: &'a [RenderedEntrypoint],
+    footprints: &'a [Footprint],
+) -> Vec<&'a EcoString> {
+    match footprints {
+        [] => rendered.iter().map(|it| &it.entrypoint).collect(),
         all => all.iter().map(|it| &it.entrypoint).collect(),
     }
 }

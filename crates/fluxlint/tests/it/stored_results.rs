@@ -521,6 +521,20 @@ fn a_secret_of_one_branch_is_masked_in_the_result_of_another() {
 }
 
 #[test]
+fn an_ignored_record_of_a_skipped_cluster_is_reported() {
+    let fleet = Fleet::new();
+    fleet.repo.write(".gitignore", "*.lock\n");
+    fleet
+        .repo
+        .write(".fluxlint/externals/clusters.west.lock", "version: 1\n");
+    fleet.run(&["check", "--offline"]);
+
+    let run = fleet.run(&["check", "--offline"]);
+    assert_eq!(run.reused, 3);
+    assert!(run.answer.contains("clusters.west.lock is not read"));
+}
+
+#[test]
 fn a_result_follows_what_the_host_answers() {
     use std::sync::atomic::{AtomicBool, Ordering};
     static HAS_MOVED: AtomicBool = AtomicBool::new(false);
