@@ -46,6 +46,8 @@ fn each_language_has_its_own_extensions() {
         &[
             r#"sum by (app) (rate({app="web"} |= "a" or "b" !~ `\d` | json | code >= 500 [5m])) > 0"#,
             r#"avg_over_time({app="web"} | logfmt --keep-empty | unwrap duration(took) [1m]) by (pod)"#,
+            r#"approx_count_distinct(user, {app="web"} | json [5m]) by (pod)"#,
+            r#"sum_over_time({app="web"} | unwrap size [1m]) / count_over_time({app="web"}[1m])"#,
             r#"bytes_rate({app="web"}[1m] | line_format "{{ .msg }}" | drop a, b="c")"#,
         ],
     );
@@ -68,6 +70,10 @@ fn mistakes_fail_in_every_language() {
             r#"rate({app="web"} |~ "*error" [5m])"#,
             r#"rate({app="web"} | jsn [5m])"#,
             r#"rate({app="web"} |= "error")"#,
+            r#"count_over_time({app="web"} |= "error" [5m]) by (pod)"#,
+            r#"count_over_time({app="web"} | unwrap size [5m])"#,
+            r#"sum_over_time({app="web"} |= "error" [5m])"#,
+            r#"max_over_time by (pod) ({app="web"} | unwrap size [5m])"#,
         ],
     );
 }

@@ -1,5 +1,7 @@
 //! Parses the pipelines of LogQL.
 
+use ecow::eco_format;
+
 use super::lexer::{Kind, Token};
 use super::matchers::{MATCH_OPERATORS, compile};
 use super::parser::{Parser, Type};
@@ -8,7 +10,47 @@ use super::{Parsed, invalid};
 const LINE_FILTERS: &[&str] = &["|=", "!=", "|~", "!~", "|>", "!>"];
 const LABEL_FILTERS: &[&str] = &["=", "==", "!=", "=~", "!~", "<", "<=", ">", ">="];
 
+/// The range aggregations that measure lines, and so allow no `unwrap`.
+const OF_LINES: &[&str] = &["bytes_over_time", "bytes_rate", "count_over_time"];
+/// The range aggregations for which `unwrap` is optional. All others need it.
+const OF_LINES_OR_VALUES: &[&str] = &["absent_over_time", "rate"];
+/// The range aggregations that need `unwrap`, but like those above allow no grouping.
+const SUMS: &[&str] = &["rate_counter", "sum_over_time"];
+
 impl Parser<'_, '_> {
+    /// Checks a call whose arguments have been read, as Loki's `RangeAggregationExpr.validate` does.
+    pub fn check_range_aggregation(&mut self, function: Token<'_>) -> Parsed {
+        let name = function.text;
+        let has_unwrap = std::mem::take(&mut self.has_unwrap);
+        let takes_lines = function.is_any(OF_LINES) || function.is_any(OF_LINES_OR_VALUES);
+        let is_grouped = self.peek().is_any(&["by", "without"]);
+
+        let cause = if is_grouped && (takes_lines || function.is_any(SUMS)) {
+            eco_format!("grouping not allowed for {name} aggregation")
+        } else if has_unwrap && function.is_any(OF_LINES) {
+            eco_format!("invalid aggregation {name} with unwrap")
+        } else if !has_unwrap && !takes_lines {
+            eco_format!("invalid aggregation {name} without unwrap")
+        } else {
+            return Ok(());
+        };
+        invalid(self.peek().offset, cause)
+    }
+
+    /// Parses a call whose arguments are a label and a range.
+    pub fn label_aggregation(&mut self) -> Parsed<Type> {
+        let function = self.advance();
+        self.symbol("(")?;
+        self.label()?;
+        self.symbol(",")?;
+        self.argument(function, "matrix")?;
+        self.symbol(")")?;
+
+        self.has_unwrap = false;
+        self.grouping()?;
+        Ok(Type::Vector)
+    }
+
     /// Parses the pipeline and the range of a log stream, which can be in either order.
     pub fn log_modifiers(&mut self, mut result: Type) -> Parsed<Type> {
         while matches!(result, Type::Logs | Type::Matrix) {
@@ -58,6 +100,8 @@ impl Parser<'_, '_> {
         } else if self.eat("line_format") {
             self.template()
         } else if self.eat("unwrap") {
+            self.has_unwrap = true;
+
             // The word is a conversion if a label follows in parentheses.
             self.label()?;
             if self.peek().is("(") {

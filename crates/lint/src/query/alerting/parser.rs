@@ -55,6 +55,8 @@ impl Type {
 
 pub(super) struct Parser<'a, 't> {
     pub syntax: Syntax,
+    /// Whether the current pipeline of LogQL has an `unwrap` stage.
+    pub has_unwrap: bool,
     reader: Reader<'a>,
     tokens: Vec<Token<'t>>,
     position: usize,
@@ -67,6 +69,7 @@ pub(super) fn parse(reader: Reader<'_>, syntax: Syntax, text: &str) -> Parsed {
     let tokens = tokenize(syntax, text)?;
     let mut parser = Parser {
         syntax,
+        has_unwrap: false,
         reader,
         tokens,
         position: 0,
@@ -206,6 +209,9 @@ impl<'t> Parser<'_, 't> {
             _ if is_number => self.number().map(|_| Type::Scalar),
             Kind::String => self.string().map(|_| Type::String),
             Kind::Word if self.is_metricsql() && token.is("with") => self.with(),
+            Kind::Word if self.syntax == Syntax::LogQl && token.is("approx_count_distinct") => {
+                self.label_aggregation()
+            }
             Kind::Word => self.call(),
             _ if token.is("(") => self.parentheses(),
             _ => self.unexpected("an expression"),
@@ -276,8 +282,12 @@ impl<'t> Parser<'_, 't> {
         self.require(&folded, token)?;
 
         let (parameters, result) = signature.split_once("->").unwrap_or((signature, ""));
-        let is_grouped = aggregation.is_some() && self.grouping()?;
+        let is_log_range = self.syntax == Syntax::LogQl && parameters.contains("matrix");
+        let is_grouped = aggregation.is_some() && !is_log_range && self.grouping()?;
         self.arguments(token, &Vec::from_iter(parameters.split_whitespace()))?;
+        if is_log_range {
+            self.check_range_aggregation(token)?;
+        }
         if aggregation.is_some() && !is_grouped {
             self.grouping()?;
         }
@@ -287,7 +297,7 @@ impl<'t> Parser<'_, 't> {
         Ok(Type::named(result))
     }
 
-    fn grouping(&mut self) -> Parsed<bool> {
+    pub fn grouping(&mut self) -> Parsed<bool> {
         let is_next = self.eat_any(&["by", "without"]);
         if is_next {
             self.list(Self::label)?;
@@ -319,7 +329,7 @@ impl<'t> Parser<'_, 't> {
         Ok(())
     }
 
-    fn argument(&mut self, function: Token<'_>, parameter: &str) -> Parsed {
+    pub fn argument(&mut self, function: Token<'_>, parameter: &str) -> Parsed {
         if parameter.starts_with("labels") {
             return self.matchers(false).map(drop);
         }
