@@ -15,6 +15,8 @@ pub(crate) fn syntax(change: &ChangeSet<'_>, sink: &mut Sink<'_>) {
         let fault = match &added.kind {
             Type::Switch => switch(added.word.text),
             Type::Image => image(added),
+            // A list of trusted clients may have the prefix of a network.
+            Type::Host(_) if added.word.is_pattern() => None,
             Type::Host(host) => ip_address(host),
             Type::BrokenUrl(start) => Some(Fault {
                 part: (*start).into(),
@@ -54,8 +56,9 @@ fn switch(text: &str) -> Option<Fault> {
 
 fn image(added: &AddedString<'_>) -> Option<Fault> {
     let (scalar, text) = (added.scalar, added_strings::text(&added.scalar));
+    // Programs fill in `{tag}` and `%s`.
     let is_plain = scalar.key == added.word.key
-        && !text.contains(['\n', ',', '*'])
+        && !text.contains(['\n', ',', '*', '{', '%'])
         && link::is_literal(text)
         && !words::TEMPLATES.matches(text);
     // A controller may take a pattern, and the images of its pods are checked as such.
@@ -70,7 +73,9 @@ fn image(added: &AddedString<'_>) -> Option<Fault> {
         text.contains('/')
             && !text.starts_with("data:")
             && !text.contains('?')
-            && ImageParts::new(text).tag.is_some()
+            && ImageParts::new(text)
+                .tag
+                .is_some_and(|tag| !is_picture(tag))
     };
 
     // Tools accept transports such as `docker://`, and charts complete a prefix.
@@ -82,7 +87,15 @@ fn image(added: &AddedString<'_>) -> Option<Fault> {
     let may_have_login = reference
         .rsplit_once('/')
         .is_some_and(|(start, _)| start.contains('@'));
-    if !is_container || has_transport || may_have_login || ImageRef::parse(reference).is_some() {
+    let is_list = text
+        .split_whitespace()
+        .all(|word| word.contains('/') && ImageRef::parse(word).is_some());
+    if !is_container
+        || has_transport
+        || may_have_login
+        || is_list
+        || ImageRef::parse(reference).is_some()
+    {
         return None;
     }
 
@@ -92,6 +105,14 @@ fn image(added: &AddedString<'_>) -> Option<Fault> {
         note: "a pod with that image cannot start (\"InvalidImageName\")",
         help: "write it as `registry/repository:tag`, with the repository in lower case".into(),
     })
+}
+
+/// Whether what looks like a tag ends the name of a picture, as in `File:Logo.png`.
+fn is_picture(tag: &str) -> bool {
+    matches!(
+        tag.rsplit_once('.'),
+        Some((_, "gif" | "jpeg" | "jpg" | "png" | "svg" | "webp"))
+    )
 }
 
 fn ip_address(host: &Host) -> Option<Fault> {
