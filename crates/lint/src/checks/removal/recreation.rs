@@ -38,12 +38,19 @@ impl<'c, 'a> Recreation<'c, 'a> {
         }
 
         match (identity.group.as_str(), identity.kind.as_str()) {
-            ("", kind @ ("ConfigMap" | "Secret" | "ServiceAccount")) => self.users(Input {
-                cluster: old.cluster(),
-                kind,
-                namespace: old.namespace(),
-                name: &identity.name,
-            }),
+            ("", kind @ ("ConfigMap" | "Secret" | "ServiceAccount")) => {
+                let input = Input {
+                    cluster: old.cluster(),
+                    kind,
+                    namespace: old.namespace(),
+                    name: &identity.name,
+                };
+                let mut users = self.users(input);
+                if self.readers.of(input).is_empty() {
+                    users.extend(self.api_clients(old));
+                }
+                users
+            }
             (RBAC, "RoleBinding" | "ClusterRoleBinding") => self.subjects(old),
             (RBAC, "Role") => {
                 let bindings = self.change.head.objects_of_kind(RBAC, "RoleBinding");
@@ -123,6 +130,29 @@ impl<'c, 'a> Recreation<'c, 'a> {
             }
         }
         users
+    }
+
+    /// Returns who may use an input that no manifest refers to, or the input itself for a client
+    /// that Git does not show.
+    fn api_clients(&self, old: Deployed<'a>) -> Vec<&'a Object> {
+        // A recreated ServiceAccount invalidates its tokens. Charts create one whether or not it is used.
+        if old.identity().kind == "ServiceAccount" {
+            return Vec::from_iter(old.object.template.is_none().then_some(old.object));
+        }
+
+        // The control plane reads these, such as `aws-auth`, without which nodes lose their access.
+        if matches!(old.namespace(), "kube-system" | "kube-public") {
+            return vec![old.object];
+        }
+
+        // A controller reads its settings through the API, for which it has a ServiceAccount of its own.
+        self.readers
+            .inputs()
+            .filter(|it| it.cluster == old.cluster() && it.namespace == old.namespace())
+            .filter(|it| it.kind == "ServiceAccount" && it.name != "default")
+            .flat_map(|account| self.readers.of(account).iter().copied())
+            .filter(|user| user.identity.group == "apps" && !self.is_at_rest(user))
+            .collect()
     }
 
     /// Returns the lasting users of a binding, or the binding itself for a subject that Git does not show.

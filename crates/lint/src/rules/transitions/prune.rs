@@ -114,13 +114,16 @@ fn leaves_claims_for_revert(change: &ChangeSet<'_>, old: Deployed<'_>) -> bool {
         return false;
     }
 
-    // Any new workload or release may be a successor, which would start without the data.
+    // Any new workload, release or database may be a successor, which would start without the data.
+    let is_store = |new: &Object| {
+        !kubeapi::is_builtin(&new.identity.group) && may_hold_data(change.catalog, new)
+    };
     let transition = change.transition;
     let may_be_replaced = transition.components.iter().any(|pair| pair.base.is_none())
-        || transition
-            .added
-            .iter()
-            .any(|id| change.head.pods(*id).next().is_some());
+        || transition.added.iter().any(|id| {
+            change.head.pods(*id).next().is_some()
+                || change.head.world.object(*id).is_some_and(is_store)
+        });
     let loses_namespace = change
         .deletions()
         .any(|it| transition::is_namespace(it.identity()) && it.identity().name == old.namespace());
