@@ -240,8 +240,8 @@ fn moved_mounts<'a>(change: &ChangeSet<'a>, workload: Sides<Deployed<'a>>) -> Ve
         };
         if let Some(added) = new.difference(&old).find(hides_data) {
             // Backup tools mount the root of a claim too, which does not help a program whose only state is there.
-            let may_be_common =
-                added.directory != "/" || old.intersection(&new).any(|kept| !kept.is_temporary());
+            let may_be_common = !added.directory.is_empty()
+                || old.intersection(&new).any(|kept| !kept.is_temporary());
 
             // A database whose files sink by one level starts empty, so a parent alone is not enough.
             let found_at = path_below(gone, added).filter(|path| {
