@@ -58,6 +58,8 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
 
     // Many components may share one manifest.
     let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    // The typos for which some component may set the intended variable.
+    let mut maybe_set = FxHashSet::default();
     for (id, scope) in scopes {
         let problems = linked.component(id.index()).into_iter();
         // These have neither a default nor a source outside Git, as the finding would claim.
@@ -76,6 +78,9 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
                 common.as_ref().or(if_open).cloned()
             });
             if let Some((correction, reason)) = guess {
+                if scope.is_open || scope.values.contains_key(correction.new.as_str()) {
+                    maybe_set.insert(used.name.as_str());
+                }
                 let users = found.entry((&used.name, correction.new.clone(), reason));
                 users
                     .or_default()
@@ -90,12 +95,11 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             continue;
         };
 
-        // A further user of an old line loses nothing, unless it sets the intended variable.
-        let is_existing = base.as_ref().is_some_and(|base| {
-            base.undefined.contains_key(name.as_str()) && base.common(name).is_some()
-        }) && users.iter().all(|(_, _, scope, correction)| {
-            !scope.is_open && !scope.values.contains_key(correction.new.as_str())
-        });
+        // A further user of an old line loses nothing, unless somebody sets the intended variable.
+        let is_existing = !maybe_set.contains(name.as_str())
+            && base.as_ref().is_some_and(|base| {
+                base.undefined.contains_key(name.as_str()) && base.common(name).is_some()
+            });
 
         let is_clear = users.iter().all(|(.., it)| it.is_clear);
         let spans = users
