@@ -149,13 +149,23 @@ pub fn disturbing_comment(node: &Node) -> Option<&Node> {
 }
 
 /// Whether the keys are in strictly ascending order.
-fn is_sorted(entries: &[Entry]) -> bool {
+pub(crate) fn is_sorted(entries: &[Entry]) -> bool {
     entries
         .windows(2)
         .all(|pair| matches!(pair, [a, b] if a.key.text() < b.key.text()))
 }
 
+/// Whether no key is repeated.
 fn are_different(entries: &[Entry]) -> bool {
+    // Most mappings are too small to repay the allocation of a set.
+    if entries.len() <= 8 {
+        return entries.iter().enumerate().all(|(at, entry)| {
+            entries[..at]
+                .iter()
+                .all(|it| it.key.text() != entry.key.text())
+        });
+    }
+
     let mut seen = FxHashSet::default();
     entries.iter().all(|entry| seen.insert(entry.key.text()))
 }

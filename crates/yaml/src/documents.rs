@@ -2,6 +2,7 @@
 
 use memchr::{memchr, memmem};
 
+use crate::canonical::is_sorted;
 use crate::decode::{DecodeMode, decode};
 use crate::expand::expand;
 use crate::limits::Totals;
@@ -300,7 +301,9 @@ fn find_duplicates(node: &Node, into: &mut Vec<Duplicate>) {
     while let Some(node) = pending.pop() {
         let entries = node.entries();
         let mut first = rustc_hash::FxHashMap::default();
-        for entry in entries {
+        // Generated files have sorted keys, which cannot repeat.
+        let unsorted = if is_sorted(entries) { &[] } else { entries };
+        for entry in unsorted {
             if let Some(text) = entry.key.text() {
                 match first.entry(text.as_str()) {
                     std::collections::hash_map::Entry::Vacant(vacant) => {

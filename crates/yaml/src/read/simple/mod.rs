@@ -276,7 +276,7 @@ impl<'a> Reader<'a> {
             b'-' if is_item && self.at_item() => self.collection(depth + 1),
             b'|' | b'>' => self.block_scalar(column),
             b'[' | b'{' => {
-                let node = self.flow_collection()?;
+                let node = self.flow_collection(depth + 1)?;
                 self.end_line().map(|_| node)
             }
             b'\'' | b'"' => {
@@ -380,46 +380,82 @@ impl<'a> Reader<'a> {
         self.scalar(&text, style, start)
     }
 
-    /// Reads `{}`, or a sequence of words and quoted scalars on one line.
-    fn flow_collection(&mut self) -> Option<Node> {
-        let start = self.scanner.pos;
-        if self.rest().starts_with(b"{}") {
-            self.scanner.pos += 2;
-            self.last_end = self.scanner.pos;
-            return self.node(Value::Mapping(EcoVec::new()), Tag::Map, Style::Flow, start);
+    /// Reads a flow collection on one line.
+    fn flow_collection(&mut self, depth: usize) -> Option<Node> {
+        if depth >= MAX_DEPTH {
+            return None;
         }
+        let start = self.scanner.pos;
+        let is_map = self.scanner.here(0) == b'{';
+        let closer = if is_map { b'}' } else { b']' };
+        let (first_entry, first_item) = (self.entries.len(), self.items.len());
 
-        let mut items = EcoVec::new();
-        let mut separator = b'[';
-        while self.scanner.here(0) == separator {
+        loop {
             self.scanner.pos += 1;
             self.skip_spaces();
+            if self.scanner.here(0) == closer {
+                break;
+            }
 
-            let item_start = self.scanner.pos;
-            separator = b',';
-            items.push(match self.scanner.here(0) {
-                b']' => break,
-                b'\'' | b'"' => self.quoted()?,
-                first if first.is_ascii_alphanumeric() => {
-                    let is_word =
-                        |byte: &&u8| byte.is_ascii_alphanumeric() || b"-./_".contains(byte);
-                    self.scanner.pos += self.rest().iter().take_while(is_word).count();
-                    self.last_end = self.scanner.pos;
-                    let word = self.scanner.slice(item_start, self.last_end);
-                    self.scalar(word, Style::Plain, item_start)?
-                }
-                _ => return None,
-            });
+            if is_map {
+                let entry = self.flow_entry(depth)?;
+                self.entries.push(entry);
+            } else {
+                let item = self.flow_value(depth)?;
+                self.items.push(item);
+            }
+
             self.skip_spaces();
-        }
-
-        if self.scanner.here(0) != b']' {
-            return None;
+            match self.scanner.here(0) {
+                b',' => {}
+                next if next == closer => break,
+                _ => return None,
+            }
         }
 
         self.scanner.pos += 1;
         self.last_end = self.scanner.pos;
-        self.node(Value::Sequence(items), Tag::Seq, Style::Flow, start)
+        if is_map {
+            let entries = Value::Mapping(collect(self.entries.drain(first_entry..)));
+            self.node(entries, Tag::Map, Style::Flow, start)
+        } else {
+            let items = Value::Sequence(collect(self.items.drain(first_item..)));
+            self.node(items, Tag::Seq, Style::Flow, start)
+        }
+    }
+
+    fn flow_entry(&mut self, depth: usize) -> Option<Entry> {
+        let start = self.scanner.pos;
+        let key = self.flow_word().filter(|key| key.tag != Tag::Null)?;
+        if !self.rest().starts_with(b": ") || self.scanner.pos - start > MAX_KEY_LEN {
+            return None;
+        }
+
+        self.scanner.pos += 1;
+        self.skip_spaces();
+        let value = self.flow_value(depth)?;
+        Some(Entry { key, value })
+    }
+
+    fn flow_value(&mut self, depth: usize) -> Option<Node> {
+        match self.scanner.here(0) {
+            b'[' | b'{' => self.flow_collection(depth + 1),
+            b'\'' | b'"' => self.quoted(),
+            _ => self.flow_word(),
+        }
+    }
+
+    fn flow_word(&mut self) -> Option<Node> {
+        if !self.scanner.here(0).is_ascii_alphanumeric() {
+            return None;
+        }
+
+        let start = self.scanner.pos;
+        let is_word = |byte: &&u8| byte.is_ascii_alphanumeric() || b"-./_".contains(byte);
+        self.scanner.pos += self.rest().iter().take_while(is_word).count();
+        self.last_end = self.scanner.pos;
+        let word = self.scanner.slice(start, self.last_end);
+        self.scalar(word, Style::Plain, start)
     }
 }
 

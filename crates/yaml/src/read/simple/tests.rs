@@ -16,6 +16,7 @@ const SAMPLES: &[&str] = &[
     "a: b\nc:\n- d\ne:\n  - f\n  - g h\n    i\n",
     "a: b # c\n# d\ne: # f\n  g: | # h\n    i\n  # j\n  k: 'l' # m\n",
     "# a\n# b\n---\nc: d\n",
+    "a: {b: [c, {d: 'e'}], f: { g: 1 , }, h: {}}\ni:\n- [[j], {k: null}]\n",
 ];
 
 const PIECES: &[&str] = &[
@@ -50,7 +51,7 @@ fn compare(text: &str) -> usize {
 #[test]
 fn common_styles_are_supported() {
     let supported: Vec<_> = SAMPLES.iter().map(|text| compare(text)).collect();
-    assert_eq!(supported, [2, 0, 1, 2, 2, 2, 2, 2, 1, 1]);
+    assert_eq!(supported, [2, 0, 1, 2, 2, 2, 2, 2, 1, 1, 2]);
 }
 
 /// `FLUXLINT_YAML_MUTANTS` sets the number of documents.
