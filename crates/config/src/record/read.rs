@@ -1,5 +1,7 @@
 //! The parser of records.
 
+use std::sync::Arc;
+
 use serde::Deserialize;
 use yaml::{FileId, Limits, Node, SourceMap, Span};
 
@@ -17,7 +19,24 @@ impl Record {
     ///
     /// Fails if the record is malformed, cut off, or has a later version of the format.
     pub fn parse(name: &str, text: &str, sources: &SourceMap) -> Result<Self, Error> {
+        Record::parse_file(text, sources.add(name, text))
+    }
+
+    /// Like [`Record::parse`], but revisions that share a pool of files parse a record once.
+    ///
+    /// # Errors
+    ///
+    /// As [`Record::parse`].
+    pub fn parse_shared(name: &str, text: &str, sources: &SourceMap) -> Result<Arc<Self>, Error> {
         let file = sources.add(name, text);
+        let parse = || Record::parse_file(text, file).map(Arc::new);
+        match sources.get(file) {
+            Some(source) => Arc::unwrap_or_clone(yaml::internal::derived(&source, parse)),
+            None => parse(),
+        }
+    }
+
+    fn parse_file(text: &str, file: FileId) -> Result<Self, Error> {
         let damaged = |error: Error| error.at(Span::new(file, 0, 0)).with_help(REWRITE);
 
         let (head, tail) = text.split_at(text.find(CRD_SEPARATOR).unwrap_or(text.len()));

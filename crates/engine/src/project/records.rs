@@ -269,12 +269,12 @@ fn read(
     };
     let bytes = tree.read(path).map_err(|error| unusable().because(error))?;
     let text = config::decode_text(&bytes).map_err(|error| unusable().because(error))?;
-    let record = Record::parse(path, &text, source_map)
+    let record = Record::parse_shared(path, &text, source_map)
         .map_err(|error| invalid(path, &error, source_map))?;
 
     // A copy of another cluster's record would call the wrong objects present.
     match vfs::normalize(&record.entrypoint) {
-        Ok(entrypoint) if path_of(&entrypoint) == path => Ok((entrypoint, Arc::new(record))),
+        Ok(entrypoint) if path_of(&entrypoint) == path => Ok((entrypoint, record)),
         _ => Err(unusable().because(format!(
             "it describes `{}`, whose record has another name",
             record.entrypoint
