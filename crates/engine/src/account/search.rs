@@ -349,7 +349,9 @@ impl Search<'_> {
         }
 
         let tree = self.project.tree();
-        let all = self.publications.get_or_init(|| publications(tree));
+        let all = self
+            .publications
+            .get_or_init(|| crate::pool::install(|| publications(tree)));
         let matching = Vec::from_iter(
             all.iter()
                 .filter(|it| it.may_provide(&source.kind, address)),

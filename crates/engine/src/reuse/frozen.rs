@@ -34,7 +34,15 @@ impl<K: Eq + Hash, V: Clone> Memo<K, V> {
 }
 
 pub(crate) fn freeze(tree: Tree) -> Tree {
+    freeze_beside(tree, None)
+}
+
+/// Freezes a tree that takes its unchanged files from the frozen tree of another revision. That
+/// saves decompressing them from Git.
+pub(super) fn freeze_beside(tree: Tree, other: Option<Tree>) -> Tree {
     Tree::new(Frozen {
+        other,
+        objects: Memo::default(),
         view: vfs::Recorder::new(tree.clone()),
         tree,
         files: Memo::default(),
@@ -44,15 +52,29 @@ pub(crate) fn freeze(tree: Tree) -> Tree {
 
 struct Frozen {
     tree: Tree,
+    other: Option<Tree>,
     /// Provides the Git metadata of `tree`, which only a backend exposes.
     view: vfs::Recorder,
     files: Memo<EcoString, Result<Arc<[u8]>, Error>>,
     directories: Memo<EcoString, Result<Vec<DirEntry>, Error>>,
+    objects: Memo<EcoString, Option<ObjectId>>,
+}
+
+impl Frozen {
+    /// Returns a file of the other revision, if both have the same Git object.
+    fn unchanged(&self, path: &str) -> Option<Arc<[u8]>> {
+        let other = self.other.as_ref()?;
+        let is_same = self.git_object(path)? == vfs::internal::object_id(other, path)?;
+        is_same.then(|| other.read(path).ok())?
+    }
 }
 
 impl Backend for Frozen {
     fn read(&self, path: &str) -> Result<Arc<[u8]>, Error> {
-        self.files.get(path.into(), || self.tree.read(path))
+        self.files.get(path.into(), || match self.unchanged(path) {
+            Some(bytes) => Ok(bytes),
+            None => self.tree.read(path),
+        })
     }
 
     fn list(&self, path: &str) -> Result<Vec<DirEntry>, Error> {
@@ -72,7 +94,8 @@ impl Backend for Frozen {
     }
 
     fn git_object(&self, path: &str) -> Option<ObjectId> {
-        vfs::internal::object_id(&self.tree, path)
+        self.objects
+            .get(path.into(), || vfs::internal::object_id(&self.tree, path))
     }
 
     fn git_view(&self) -> Option<GitView<'_>> {

@@ -65,11 +65,14 @@ impl Reuse {
         }
 
         results.mirror_files.freeze();
-        for project in base.as_deref_mut().into_iter().chain([&mut *head]) {
-            *project = project.with_tree(frozen::freeze(project.tree().clone()));
+        *head = head.with_tree(frozen::freeze(head.tree().clone()));
+        if let Some(base) = base.as_deref_mut() {
+            let tree = frozen::freeze_beside(base.tree().clone(), Some(head.tree().clone()));
+            *base = base.with_tree(tree);
         }
+
         let base = base.map(|base| base.as_base_of(head, &mut options.entrypoints.clone()));
-        let key = key::of_run(head, base.as_ref(), options, command)?;
+        let key = pool::install(|| key::of_run(head, base.as_ref(), options, command))?;
 
         // The render must not repeat the requests that are made here.
         options.fetcher = head.fetcher(options);

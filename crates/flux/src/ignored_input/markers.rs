@@ -2,6 +2,7 @@
 //!
 //! An automation edits files, so that of one cluster also serves the others.
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 
 use ecow::{EcoString, eco_format};
@@ -135,7 +136,8 @@ fn markers(file: &SourceFile, id: FileId) -> Vec<(Span, Marker)> {
     }
 
     let is_yaml = [".yaml", ".yml", "/Kustomization"].map(|end| file.name.ends_with(end));
-    let strings = block_scalars(&file.text, id);
+    // Flux's own manifests are large, and mention policies without having a marker.
+    let strings = LazyCell::new(|| block_scalars(&file.text, id));
     let (mut found, mut end) = (Vec::new(), 0);
     for line in file.text.split_inclusive('\n') {
         end += line.len();

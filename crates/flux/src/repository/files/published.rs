@@ -1,6 +1,7 @@
 //! Finds the commands that publish files of the repository as an OCI artifact or in a bucket.
 
 use ecow::EcoString;
+use rayon::prelude::*;
 use vfs::{Kind, Tree};
 
 use super::Address;
@@ -62,20 +63,23 @@ fn matches(pattern: &str, text: &str) -> bool {
 
 /// Searches the scripts of a repository. They are never executed.
 pub fn publications(tree: &Tree) -> Vec<Publication> {
-    let mut found = Vec::new();
+    let mut scripts = Vec::new();
     // An unreadable directory is treated as empty.
     let _ = tree.walk("", &mut |path, kind| {
-        if kind == Kind::File
-            && script::may_hold_commands(path)
-            && let Ok(bytes) = tree.read(path)
-            && bytes.len() <= MAX_FILE_SIZE
-            && let Ok(text) = str::from_utf8(&bytes)
-        {
-            found.extend(in_text(path, text));
+        if kind == Kind::File && script::may_hold_commands(path) {
+            scripts.push(EcoString::from(path));
         }
         true
     });
-    found
+
+    let found = scripts.par_iter().filter_map(|path| {
+        let bytes = tree
+            .read(path)
+            .ok()
+            .filter(|it| it.len() <= MAX_FILE_SIZE)?;
+        Some(in_text(path, str::from_utf8(&bytes).ok()?))
+    });
+    found.flatten_iter().collect()
 }
 
 fn in_text(file: &str, text: &str) -> Vec<Publication> {
