@@ -4,6 +4,7 @@ use ecow::{EcoString, eco_format};
 use link::internal::{fails_installation, is_added};
 use link::{ClusterResourceRef, Linked, RetriesExhausted};
 use model::Component;
+use rustc_hash::FxHashSet;
 
 use crate::advice::dependency;
 use crate::compat::legacy;
@@ -123,17 +124,34 @@ fn arrives_in_time(change: &ChangeSet<'_>, overrun: &RetriesExhausted) -> bool {
         return true;
     }
 
-    // The delay is that of an operator's installation, unless the producer needs something new.
-    let are_own = |components: &[usize]| {
-        let is_own = |at: &usize| *at == overrun.release || release.parents.contains(at);
-        !components.is_empty() && components.iter().all(is_own)
-    };
-    let mut imports = overrun.makers.iter().flat_map(|at| head.imports_of(*at));
-    are_own(&overrun.makers)
+    !overrun.makers.is_empty()
         && !is_immediate(head, overrun)
-        && imports.all(|(_, import)| {
-            !is_added(head, &import.place) || are_own(&head.producers_of(import))
-        })
+        && arrives_with_release(head, overrun)
+}
+
+/// Whether the release and its ancestors create the resource, and everything new that it waits for.
+/// The delay is then that of an operator's installation, which a running cluster has completed.
+fn arrives_with_release(head: &Linked<'_>, overrun: &RetriesExhausted) -> bool {
+    let own = head.lineage(overrun.release);
+    let mut pending = overrun.makers.clone();
+    let mut seen = FxHashSet::default();
+
+    while let Some(producer) = pending.pop() {
+        if !own.contains(&producer) {
+            return false;
+        }
+        if !seen.insert(producer) {
+            continue;
+        }
+
+        // An import without a producer adds no delay: it is assumed to exist, or reported as missing.
+        for (_, import) in head.imports_of(producer) {
+            if is_added(head, &import.place) {
+                pending.extend(head.producers_of(import));
+            }
+        }
+    }
+    true
 }
 
 fn message(linked: &Linked<'_>, overrun: &RetriesExhausted, certain: bool) -> Message {
