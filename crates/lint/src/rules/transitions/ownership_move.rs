@@ -73,7 +73,9 @@ fn affected<'a>(
 ) -> Vec<Message> {
     let mut objects = Vec::new();
     for object in &moved.objects {
-        objects.extend(recreation.affected(object.base));
+        if !is_fetched_again(change, *object) {
+            objects.extend(recreation.affected(object.base));
+        }
         if !is_restored(*object) {
             objects.push(object.base.object);
         }
@@ -88,6 +90,49 @@ fn affected<'a>(
 
     let identities: BTreeSet<_> = objects.iter().map(|it| &it.identity).collect();
     identities.into_iter().map(phrases::object).collect()
+}
+
+/// Whether an object only mirrors a registry, and its new owner reconciles without it. Its users
+/// keep what they have applied until it is back.
+fn is_fetched_again(change: &ChangeSet<'_>, object: Sides<Deployed<'_>>) -> bool {
+    let Sides { base, head } = object;
+    let identity = head.identity();
+    let is_mirror = kubeapi::is_flux(&identity.group)
+        && matches!(
+            identity.kind.as_str(),
+            "HelmRepository" | "OCIRepository" | "ImageRepository" | "ImagePolicy"
+        );
+
+    // A suspended object fetches nothing, and a policy may keep the first digest that it saw.
+    let has_state = head
+        .field(&["spec", "suspend"])
+        .and_then(yaml::Node::as_bool)
+        == Some(true)
+        || head.string(&["spec", "digestReflectionPolicy"]) == Some("IfNotPresent");
+    if !is_mirror
+        || has_state
+        || flux::consequence(change.base.world, base.component, base.object).is_some()
+    {
+        return false;
+    }
+
+    // A dependency or a generated artifact may need the deleted source, which then never returns.
+    let may_wait_for_it = |owner: &Component| {
+        let dependencies = owner.field(&["spec", "dependsOn"]);
+        let is_source = identity.group == "source.toolkit.fluxcd.io";
+        is_source
+            && (dependencies.is_some_and(|list| !list.items().is_empty())
+                || owner.spec.source().is_some_and(|source| {
+                    !matches!(source.kind.as_str(), "GitRepository" | "OCIRepository")
+                        || source.kind == identity.kind && source.name == identity.name
+                }))
+    };
+    change
+        .head
+        .lineage(head.owner())
+        .into_iter()
+        .filter_map(|at| change.head.component(at))
+        .all(|owner| owner.is_rendered() && !owner.suspended && !may_wait_for_it(owner))
 }
 
 /// Whether the new owner creates a deleted object again. Helm does so only with an installation, an
