@@ -31,6 +31,7 @@ pub use crate::redact::{
 pub use crate::rules::ids::*;
 pub use crate::run::chart_values::{LocateValue, ValueQuery};
 pub use crate::run::comment::{commented_rules, has_permanent_comment};
+pub use crate::run::failures::reports_missing_source;
 pub use crate::run::faults::{FailedStep, Fault, faults, forbidden_updates};
 pub use crate::run::runner::{CheckOptions, Checked, check_ungrouped};
 pub use crate::run::scope::{Scope, scope};

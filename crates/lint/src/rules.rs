@@ -321,6 +321,8 @@ pub mod ids {
 
     /// The rule for a build that fails.
     pub const BUILD_FAILED: &str = graph::build_failed::RULE.id;
+    /// The rule for an undefined source, dependency or health check target.
+    pub const DANGLING_REFERENCE: &str = graph::dangling_reference::RULE.id;
     /// The rule for lost data, which `review` enables.
     pub const DATA_LOSS: &str = transitions::data_loss::RULE.id;
     /// The rule for a connection that a change denies.

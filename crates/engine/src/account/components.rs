@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ecow::{EcoString, eco_format};
 use link::Linked;
-use lint::{EntrypointResult, Severity};
+use lint::internal::reports_missing_source;
+use lint::{EntrypointResult, Finding, Severity};
 use model::internal::Meaning;
 use model::{Component, ComponentId, ComponentKey, Identity, Object, RenderedEntrypoint, State};
 use transition::{Compared, Side};
@@ -19,26 +20,32 @@ use crate::{Analysis, Comparison};
 type Reasons<'a> = BTreeMap<&'a ComponentKey, EcoString>;
 
 /// The components with a new error, each with its entrypoint. Their failure needs no gap.
-pub(super) struct Explained<'a>(BTreeSet<(&'a EcoString, &'a ComponentKey)>);
+pub(super) struct Explained<'a>(BTreeMap<(&'a EcoString, &'a ComponentKey), Vec<&'a Finding>>);
 
 impl<'a> Explained<'a> {
     pub fn new(analysis: &'a Analysis) -> Self {
-        let mut components = BTreeSet::new();
+        let mut errors: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for finding in analysis.findings() {
             if finding.severity == Severity::Error && !finding.is_existing() {
-                components.extend(
-                    finding
-                        .components
-                        .iter()
-                        .map(|key| (&finding.entrypoint, key)),
-                );
+                for key in &finding.components {
+                    errors
+                        .entry((&finding.entrypoint, key))
+                        .or_default()
+                        .push(finding);
+                }
             }
         }
-        Explained(components)
+        Explained(errors)
     }
 
     pub fn contains(&self, entrypoint: &EcoString, component: &ComponentKey) -> bool {
-        self.0.contains(&(entrypoint, component))
+        self.0.contains_key(&(entrypoint, component))
+    }
+
+    /// Whether a new error reports that the source of a component is not defined.
+    fn lacks_source(&self, entrypoint: &EcoString, component: &Component) -> bool {
+        let errors = self.0.get(&(entrypoint, &component.key));
+        errors.is_some_and(|all| all.iter().any(|it| reports_missing_source(it, component)))
     }
 }
 
@@ -169,6 +176,7 @@ fn why_unrendered(
         State::Failed(_) if explained.contains(&head.entrypoint, &component.key) => None,
         State::Failed(_) if is_cluster_file => Some(compile_failure(packages)),
         State::Failed(_) => Some(absence(head, id).unwrap_or(BUILD_FAILS.into())),
+        _ if explained.lacks_source(&head.entrypoint, component) => None,
         State::Partial(_, reason) | State::Opaque(reason) => {
             Some(host_failure(head, id).unwrap_or_else(|| reason.clone()))
         }

@@ -1,6 +1,7 @@
 //! Turns the diagnostics of the validation pass into findings.
 
 use config::{Config, Date, Level};
+use ecow::EcoString;
 use link::Linked;
 use model::{ComponentId, RenderedEntrypoint};
 use rustc_hash::FxHashMap;
@@ -16,9 +17,18 @@ const MAX_LISTED: usize = 5;
 
 /// Reports the diagnostics of the sink's rule, grouped by cause.
 pub(crate) fn report(linked: &Linked<'_>, sink: &mut Sink<'_>) {
-    report_all(linked, &linked.validation.diagnostics, None, sink);
+    report_with_causes(linked, &|_| None, sink);
+}
+
+/// Returns what a diagnostic shares with those at other lines, so that reports show them as one.
+type CauseOf<'a> = &'a dyn Fn(&Diagnostic) -> Option<EcoString>;
+
+/// Like [`report`], for a rule that knows further common causes.
+pub(crate) fn report_with_causes(linked: &Linked<'_>, cause_of: CauseOf<'_>, sink: &mut Sink<'_>) {
+    report_all(linked, &linked.validation.diagnostics, None, cause_of, sink);
     if let Some(change) = sink.change() {
-        report_all(linked, &change.diagnostics, Some(Status::Transition), sink);
+        let status = Some(Status::Transition);
+        report_all(linked, &change.diagnostics, status, cause_of, sink);
     }
 }
 
@@ -26,6 +36,7 @@ fn report_all(
     linked: &Linked<'_>,
     all: &[Diagnostic],
     status: Option<Status>,
+    cause_of: CauseOf<'_>,
     sink: &mut Sink<'_>,
 ) {
     let entrypoint = linked.world;
@@ -62,7 +73,7 @@ fn report_all(
 
     let mut consumed = Consumed::default();
     for group in groups {
-        report_group(linked, &group, status, &mut consumed, sink);
+        report_group(linked, &group, status, cause_of, &mut consumed, sink);
     }
 }
 
@@ -73,6 +84,7 @@ fn report_group(
     linked: &Linked<'_>,
     group: &[&Diagnostic],
     status: Option<Status>,
+    cause_of: CauseOf<'_>,
     consumed: &mut Consumed,
     sink: &mut Sink<'_>,
 ) {
@@ -120,6 +132,9 @@ fn report_group(
     finding = finding.propose(crate::finding::Proposal::converting(first, linked.world));
     finding = finding.shown_at(line);
     finding.diagnostic.has_placeholder = validation::internal::has_placeholder(first);
+    if let Some(cause) = cause_of(first) {
+        finding = finding.cause(cause);
+    }
     if first.is_community {
         finding = finding.community();
     }

@@ -3,13 +3,29 @@
 use std::collections::BTreeSet;
 
 use link::Linked;
-use model::Problem;
+use model::{Component, Problem, State};
 
 use crate::finding::Diagnostic;
 use crate::framework::properties::properties;
 use crate::message::message;
-use crate::rules::ids::BUILD_FAILED;
-use crate::{RULES, Sink, find};
+use crate::rules::ids::{BUILD_FAILED, DANGLING_REFERENCE};
+use crate::{Finding, RULES, Sink, find};
+
+/// Whether a finding of a component names the undefined source for which that is not rendered.
+pub fn reports_missing_source(finding: &Finding, component: &Component) -> bool {
+    if finding.rule != DANGLING_REFERENCE
+        || component.source.is_some()
+        || !matches!(component.state, State::Opaque(_))
+    {
+        return false;
+    }
+
+    // The key ends with the target of the reference.
+    component.spec.source().is_some_and(|source| {
+        let name = format!("{}/{}", source.namespace, source.name);
+        finding.key_names().last() == Some(&name.as_str())
+    })
+}
 
 /// Reports the failed components that `diagnostics` do not explain as FL-G008.
 ///

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ecow::EcoString;
 use engine::Analysis;
 use engine::internal::{Focus, has_tenant};
-use lint::internal::properties;
+use lint::internal::{properties, reports_missing_source};
 use lint::{Finding, Severity};
 use model::{Identity, RenderedEntrypoint, State};
 use report::internal::review::{Entry, Note, Reader, Scenario};
@@ -254,7 +254,8 @@ fn failed_builds(rendered: &RenderedEntrypoint, finding: &Finding) -> Vec<String
 
     let components = rendered.components.iter();
     components
-        .filter(|it| matches!(it.state, State::Failed(_)) && finding.components.contains(&it.key))
+        .filter(|it| finding.components.contains(&it.key))
+        .filter(|it| matches!(it.state, State::Failed(_)) || reports_missing_source(finding, it))
         .map(|component| component.key.to_string())
         .collect()
 }

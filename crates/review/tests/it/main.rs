@@ -5,6 +5,7 @@
 mod applied;
 mod approvals;
 mod automerge;
+mod causes;
 mod commits;
 mod crds;
 mod encryption;

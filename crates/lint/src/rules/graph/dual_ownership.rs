@@ -57,14 +57,42 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             .push(conflict);
     }
 
+    // A path that includes the directories of other components overlaps with each of them.
+    let mut overlaps: FxHashMap<usize, usize> = FxHashMap::default();
+    for ((_, components), same) in &conflicts {
+        if same.iter().all(Conflict::has_one_manifest) {
+            for at in components {
+                *overlaps.entry(*at).or_default() += 1;
+            }
+        }
+    }
+
     for ((severity, components), mut same) in conflicts {
         same.sort_by(|a, b| a.identity().cmp(&b.identity()));
-        report(linked, severity, &components, &same, sink);
+        let cause = if same.iter().all(Conflict::has_one_manifest) {
+            common_cause(linked, &components, &overlaps)
+        } else {
+            None
+        };
+        report(linked, severity, &components, &same, cause, sink);
     }
 
     for (at, component) in linked.world.components.iter().enumerate() {
         check_renamed_namespace(linked, at, component, sink);
     }
+}
+
+/// Names the component that shares manifests with the most others, if it does so with several.
+fn common_cause(
+    linked: &Linked<'_>,
+    components: &[usize],
+    overlaps: &FxHashMap<usize, usize>,
+) -> Option<EcoString> {
+    let (count, name) = components
+        .iter()
+        .filter_map(|at| Some((*overlaps.get(at)?, linked.name(*at))))
+        .max()?;
+    (count > 1).then(|| eco_format!("`{name}` includes the manifests of other components"))
 }
 
 /// Reports a Namespace that `targetNamespace` renames to one created by Kubernetes or the
@@ -207,6 +235,15 @@ impl<'a> Conflict<'a> {
 
     fn identity(&self) -> Option<&model::Identity> {
         self.owners.first().map(|owner| &owner.object.identity)
+    }
+
+    /// Whether all owners build the object from the same manifest.
+    fn has_one_manifest(&self) -> bool {
+        let span = self.owners.first().map(|first| first.object.node.span);
+        span != Some(Span::NONE)
+            && self.owners.iter().all(|owner| {
+                owner.object.template.is_none() && Some(owner.object.node.span) == span
+            })
     }
 
     fn components<'l>(&self, linked: &Linked<'l>) -> impl Iterator<Item = &'l Component> {
@@ -363,6 +400,7 @@ fn report(
     severity: Severity,
     components: &[usize],
     conflicts: &[Conflict<'_>],
+    cause: Option<EcoString>,
     sink: &mut Sink<'_>,
 ) {
     let Some((first, identity)) = conflicts
@@ -450,10 +488,13 @@ fn report(
         );
     }
 
-    report
+    report = report
         .premise(Premise::Entrypoint)
-        .help(help(linked, first))
-        .done();
+        .help(help(linked, first));
+    if let Some(cause) = cause {
+        report = report.row(cause);
+    }
+    report.done();
 }
 
 /// Describes what the owners do to each other's copy.
