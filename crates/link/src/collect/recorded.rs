@@ -141,13 +141,13 @@ impl<'a> Recorded<'a> {
             .collect()
     }
 
-    /// A record says nothing about the clusters that Flux reaches through a kubeconfig.
     /// Whether the record lists an API group.
     pub fn serves(&self, group: &str) -> bool {
         self.record
             .is_some_and(|record| versions(record, group).next().is_some())
     }
 
+    /// A record says nothing about the clusters that Flux reaches through a kubeconfig.
     fn of_cluster(&self, cluster: &str) -> Option<&'a Record> {
         self.record.filter(|_| cluster.is_empty())
     }

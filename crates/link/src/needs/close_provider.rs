@@ -413,13 +413,21 @@ impl Linked<'_> {
         };
         let vendor = group.rsplit('.').nth(1).unwrap_or_default();
         let names_api = |word: &str| has_word(group, word) || kind.eq_ignore_ascii_case(word);
+        // A project may be named after its kind instead, as `sealed-secrets` is.
+        let spells_kind = |name: &str| {
+            let name = name.replace('-', "");
+            let rest = name.strip_prefix(&kind.to_ascii_lowercase()[..]);
+            rest.is_some_and(|rest| distinctive(rest.trim_start_matches('s')).next().is_none())
+        };
 
         let names = self.names(&self.world.components[at]);
         names.flat_map(|name| name.split('/')).any(|name| {
             let mut others = distinctive(name)
                 .filter(|word| !has_word(vendor, word))
                 .peekable();
-            contains_words(name, vendor) && (others.peek().is_none() || others.any(names_api))
+            spells_kind(name)
+                || contains_words(name, vendor)
+                    && (others.peek().is_none() || others.any(names_api))
         })
     }
 

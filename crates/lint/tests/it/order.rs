@@ -220,6 +220,14 @@ fn shuffled(entrypoint: &RenderedEntrypoint, random: &mut Random) -> RenderedEnt
         *id = new_id(*id);
     }
 
+    for fact in &mut entrypoint.bootstrap_facts {
+        if let model::Provision::Unbuilt(id, _) | model::Provision::Encrypted(id) =
+            &mut fact.provides
+        {
+            *id = new_id(*id);
+        }
+    }
+
     let variables = entrypoint.variables.into_iter();
     entrypoint.variables = variables.map(|(id, scope)| (new_id(id), scope)).collect();
     entrypoint
