@@ -48,13 +48,14 @@ impl Transition {
         head: &Revision<'a>,
         is_edited: IsEdited<'_>,
     ) {
+        let mut copies = base.unchanged_copies(head);
         let mut leaving = Vec::new();
         for item in base
             .items
             .iter()
             .filter(|item| base.is_comparable(item.id.component()))
         {
-            match base.partner(item, head) {
+            match copies.remove(&item.id).or_else(|| base.partner(item, head)) {
                 Some(partner) if keeps_owner(item, &partner) => {
                     self.paired.push(pair(item, &partner, None))
                 }

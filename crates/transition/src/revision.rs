@@ -1,6 +1,6 @@
 //! One side of a comparison, indexed for lookups from the other.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use kubeapi::Scope;
 use model::{Component, ComponentId, Object, ObjectId, RenderedEntrypoint, State};
@@ -9,7 +9,7 @@ use rustc_hash::FxHashMap;
 use crate::policy::{is_chart_crd, is_stale};
 
 /// The identity of an object across revisions.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) struct Key<'a> {
     pub cluster: &'a str,
     pub group: &'a str,
@@ -51,6 +51,8 @@ pub(crate) struct Revision<'a> {
     anchors: FxHashMap<ComponentId, ComponentId>,
     /// Indices into `items`, by owner and for any owner.
     by_key: FxHashMap<(Key<'a>, Option<ComponentId>), usize>,
+    /// Indices into `items` of the objects that one owner renders more than once.
+    copies: BTreeMap<(Key<'a>, ComponentId), Vec<usize>>,
 }
 
 impl<'a> Revision<'a> {
@@ -68,6 +70,7 @@ impl<'a> Revision<'a> {
                 .collect(),
             anchors: FxHashMap::default(),
             by_key: FxHashMap::default(),
+            copies: BTreeMap::new(),
         };
 
         for (id, owner) in entrypoint.iter() {
@@ -89,6 +92,13 @@ impl<'a> Revision<'a> {
         self.items.push(item);
         for owner in [None, Some(item.id.component())] {
             let known = self.by_key.entry((item.key, owner)).or_insert(index);
+            if let Some(owner) = owner
+                && *known != index
+            {
+                let copies = self.copies.entry((item.key, owner));
+                copies.or_insert_with(|| vec![*known]).push(index);
+            }
+
             // Any other manifest overwrites the copy in `crds/`.
             if is_chart_crd(self.items[*known].object) {
                 *known = index;
@@ -133,6 +143,33 @@ impl<'a> Revision<'a> {
             .into_iter()
             .find_map(|owner| other.by_key.get(&(item.key, owner)))?;
         other.items.get(*index).copied()
+    }
+
+    /// Pairs the copies of each object that its owner renders several times, and in the same way in
+    /// both revisions. A chart and its subchart often have different copies of a CRD.
+    pub fn unchanged_copies(&self, other: &Revision<'a>) -> FxHashMap<ObjectId, Item<'a>> {
+        let mut partners = FxHashMap::default();
+        for (&(key, owner), own) in &self.copies {
+            let counterpart = self.counterpart(owner);
+            let Some(others) = counterpart.and_then(|(id, _)| other.copies.get(&(key, id))) else {
+                continue;
+            };
+
+            // After any edit, even of their order, another copy may take effect.
+            let pairs = own
+                .iter()
+                .zip(others)
+                .map(|(old, new)| (self.items[*old], other.items[*new]));
+            let is_unchanged = own.len() == others.len()
+                && pairs.clone().all(|(old, new)| {
+                    is_chart_crd(old.object) == is_chart_crd(new.object)
+                        && old.object.node == new.object.node
+                });
+            if is_unchanged {
+                partners.extend(pairs.map(|(old, new)| (old.id, new)));
+            }
+        }
+        partners
     }
 
     /// Whether a component renders an object.

@@ -110,3 +110,25 @@ fn an_edit_that_the_old_crd_accepts_is_safe() {
     let objects = queue("v1", "«|mode: fast»") + &release("chart-«a|b»");
     plain_review(&repository(&objects)).assert(Verdict::Safe, false);
 }
+
+/// Returns the report on an unrelated edit beside a chart with two copies of a CRD.
+fn report_with_copies(first: &str, second: &str, directory: &str) -> String {
+    let objects = format!(
+        "{}{}=== chart/crds/a.yaml\n{first}=== chart/{directory}/b.yaml\n{second}",
+        config_map("colours", "a: «b|c»"),
+        local_release("1.0.0")
+    );
+    plain_review(&repository(&objects)).markdown
+}
+
+#[test]
+fn copies_of_a_crd_are_listed_only_if_one_changes() {
+    let (old, new) = (side(&crd(), 0), side(&crd(), 1));
+    for directory in ["crds", "templates"] {
+        let report = report_with_copies(&old, &new, directory);
+        assert!(!report.contains("queues.example.org"), "{report}");
+
+        let report = report_with_copies(&old, &crd(), directory);
+        assert!(report.contains("queues.example.org"), "{report}");
+    }
+}
