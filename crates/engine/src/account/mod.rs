@@ -22,6 +22,7 @@ mod unreadable;
 use std::collections::BTreeMap;
 
 use ecow::{EcoString, eco_format};
+use model::State;
 use transition::internal::{Gap, Sides, Weight};
 
 pub(crate) use inputs::BuildInputs;
@@ -37,6 +38,9 @@ use crate::project::fleet::{has_tenant, reviewed_repository};
 use crate::{Analysis, Comparison, Error, Packages, Project};
 
 pub(crate) const BUILD_FAILS: &str = "its build fails; `fluxlint check` shows why";
+
+const UNKNOWN_STRICTNESS: &str = "undefined variables (FL-S001) fail a build since Flux 2.9, and this \
+    cluster's version is unknown; set `fluxVersion` in the fluxlint configuration, or define them";
 
 /// The account of a change. Its strings are redacted, except for paths.
 pub struct Account {
@@ -120,6 +124,7 @@ pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
     // This attaches files to the gaps that exist already.
     files::record(reviewed.projects(), complete, &explained, &mut account);
     account.add_arrival(reviewed.arrival);
+    account.add_version_help(reviewed.analysis);
     unreadable::record(reviewed, &mut account)?;
     tenant::record(reviewed, &mut account)?;
 
@@ -239,6 +244,30 @@ impl Account {
         }
         for (entrypoint, notice) in &arrival.remarks.notices {
             self.cluster(entrypoint).notices.push(notice.clone());
+        }
+    }
+
+    /// Adds the remedy for builds that fail only under the guessed Flux version, for which `check`
+    /// only warns. Their gaps remain, because their objects were not compared.
+    fn add_version_help(&mut self, analysis: &Analysis) {
+        for graph in analysis.graphs() {
+            let linked = graph.linked();
+            for (id, component) in linked.world.iter() {
+                let fails_by_guess = matches!(component.state, State::Failed(_))
+                    && linked.is_strictness_guessed(id.index())
+                    && !linked.assumes_variables(id.index())
+                    && !linked.fails_to_build(id.index());
+                if !fails_by_guess {
+                    continue;
+                }
+
+                let subject = component.key.to_string();
+                for gap in &mut self.cluster(&linked.world.entrypoint).gaps {
+                    if gap.subject == subject && gap.weight == Weight::NotProven {
+                        gap.help.get_or_insert_with(|| UNKNOWN_STRICTNESS.into());
+                    }
+                }
+            }
         }
     }
 

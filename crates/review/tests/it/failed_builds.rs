@@ -50,3 +50,18 @@ fn independent_mistakes_are_still_reported() {
         outcome.says("FL-G008").says(rule);
     }
 }
+
+#[test]
+fn a_failure_under_a_guessed_version_asks_for_the_version() {
+    let files = format!(
+        "{}=== apps/all.yaml\n{}{}",
+        cluster("main", "path: ./apps, postBuild: {substitute: {a: b}}"),
+        config_map("script", "run: 'echo ${greeting}'"),
+        config_map("colours", "sky: «blue|grey»")
+    );
+    plain_review(&files)
+        .assert(Verdict::NotProven, true)
+        .says("version is unknown; set fluxVersion");
+
+    plain_review(&(files + &config("fluxVersion: 2.6.1"))).assert(Verdict::Safe, false);
+}
