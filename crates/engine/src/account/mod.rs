@@ -17,6 +17,7 @@ mod schemas;
 mod search;
 mod sources;
 mod tenant;
+mod unapplied;
 mod unreadable;
 
 use std::collections::BTreeMap;
@@ -127,6 +128,9 @@ pub fn account(reviewed: &Reviewed<'_>) -> Result<Account, Error> {
     account.add_version_help(reviewed.analysis);
     unreadable::record(reviewed, &mut account)?;
     tenant::record(reviewed, &mut account)?;
+    if !has_tenant(reviewed.head) {
+        unapplied::record(reviewed, &mut account);
+    }
 
     // A resumed component can have secrets that the ordinary snapshots lack.
     account.redact(|text| complete.redact(&comparison.redact(text)));

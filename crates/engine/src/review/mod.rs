@@ -20,4 +20,4 @@ pub(crate) use placement::place_findings;
 pub(crate) use resumed::{affects_hidden, analyse_resumed};
 pub(crate) use secret_values::restore_secret_values;
 pub(crate) use unavailable::{carry_unavailable, drop_borrowed_findings};
-pub(crate) use unlisted::unlisted_files;
+pub(crate) use unlisted::{disabled_entries, unlisted_files};

@@ -119,7 +119,7 @@ fn is_used_on_demand(tree: &Tree, group: &Unreached) -> bool {
 }
 
 /// Returns the paths of the entries that are commented out in a kustomization file.
-fn disabled_entries(tree: &Tree, list: &str) -> Vec<EcoString> {
+pub(crate) fn disabled_entries(tree: &Tree, list: &str) -> Vec<EcoString> {
     let path_in = |line: &str| {
         let comment = line.trim_start().strip_prefix('#')?;
         let item = comment.trim_start().strip_prefix('-')?;

@@ -165,3 +165,53 @@ fn a_root_that_omits_its_own_manifest_has_the_patches_of_its_bootstrap() {
     review("postBuild", "{substitute: {TAG: v2}}", &new_tag()).assert(Verdict::Safe, false);
     review("timeout", "1m", &secret).assert(Verdict::Unsafe, true);
 }
+
+/// Returns a repository with an edit in `k8s/shop`, and a Kustomization for it that no root applies.
+/// The text continues in the file `manifest`.
+fn unapplied(manifest: &str) -> String {
+    format!(
+        "{}=== k8s/shop/kustomization.yaml\nresources: [map.yaml]\n=== k8s/shop/map.yaml\n{}\
+         === {manifest}\napiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\n\
+         metadata: {{name: shop, namespace: flux-system}}\n\
+         spec: {{interval: 5m, prune: true, {SOURCE}, path: ./k8s/shop}}\n",
+        repository(&config_map("a", "")).replace("root.yaml", "flux-system/gotk-sync.yaml"),
+        config_map("shop", "size: «small|large»"),
+    )
+}
+
+#[test]
+fn the_files_of_a_kustomization_that_may_be_applied_by_hand_are_not_verified() {
+    let automation = "---\napiVersion: image.toolkit.fluxcd.io/v1\nkind: ImageUpdateAutomation\n\
+                      metadata: {name: shop, namespace: flux-system}\n";
+    let inside = unapplied("k8s/shop/sync.yaml");
+    for files in [&inside, &(unapplied("k8s/shop.yaml") + automation)] {
+        plain_review(files)
+            .assert(Verdict::Check, false)
+            .says("may be applied by hand")
+            .says("k8s/shop/map.yaml");
+    }
+
+    let declared = config("entrypoints: [{path: clusters/main, roots: [k8s/shop/sync.yaml]}]");
+    plain_review(&(declared + &inside))
+        .assert(Verdict::Safe, false)
+        .says("1 file in 1 cluster");
+}
+
+#[test]
+fn the_files_of_a_disabled_kustomization_reach_no_cluster() {
+    let inside = unapplied("k8s/shop/sync.yaml");
+    for files in [
+        format!(
+            "{inside}=== apps/kustomization.yaml\nresources:\n- all.yaml\n# - ../k8s/shop/sync.yaml\n"
+        ),
+        format!("{inside}=== k8s/kustomization.yaml\nresources: []\n"),
+        inside.replace("k8s/", "archive/"),
+        inside.replace("k8s/", "examples/"),
+        inside.replace("[map.yaml]", "[]"),
+        unapplied("k8s/shop.yaml"),
+    ] {
+        plain_review(&files)
+            .assert(Verdict::Safe, false)
+            .says("no cluster changes");
+    }
+}
