@@ -10,6 +10,7 @@ pub(crate) mod change_set;
 pub(crate) mod cluster;
 pub(crate) mod connections;
 pub(crate) mod counterparts;
+pub(crate) mod cycles;
 pub(crate) mod dependents;
 pub(crate) mod embedded;
 pub(crate) mod field_type;

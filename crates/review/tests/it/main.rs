@@ -8,6 +8,7 @@ mod automerge;
 mod causes;
 mod commits;
 mod crds;
+mod cycles;
 mod encryption;
 mod failed_builds;
 mod faults;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ecow::{EcoString, eco_format};
-use link::{ClusterResourceRef, Deadlock, Linked};
+use link::{Deadlock, Linked};
 use rustc_hash::FxHashMap;
 
 use crate::advice::deadlock::{Advice, Planner};
@@ -12,6 +12,7 @@ use crate::compat::legacy;
 use crate::framework::package_advice::PackageAdvice;
 use crate::framework::supersession::Topic;
 use crate::message::{Message, message};
+use crate::query::cycles::has_old_cause;
 use crate::{Evidence, FindingSource, Rule, Severity, Sink, Status, phrases};
 
 pub(crate) const RULE: Rule = Rule {
@@ -73,26 +74,6 @@ fn is_superseded(deadlock: &Deadlock, sink: &Sink<'_>) -> bool {
 
 fn topics(deadlock: &Deadlock) -> impl Iterator<Item = Topic> {
     deadlock.imports.iter().copied().map(Topic::BlockedImport)
-}
-
-/// Whether a deadlock that spares a running cluster awaits only what one of the base awaits too.
-/// Its members may have changed, but its remedy has not.
-fn has_old_cause(head: &Linked<'_>, base: &Linked<'_>, deadlock: &Deadlock) -> bool {
-    let own = awaited(head, deadlock);
-    deadlock.rebuild_only
-        && !own.is_empty()
-        && base
-            .deadlocks
-            .iter()
-            .any(|old| own.is_subset(&awaited(base, old)))
-}
-
-fn awaited<'a>(linked: &'a Linked<'_>, deadlock: &Deadlock) -> BTreeSet<&'a ClusterResourceRef> {
-    let imports = deadlock
-        .imports
-        .iter()
-        .filter_map(|at| linked.imports.get(*at));
-    imports.map(|import| &import.place).collect()
 }
 
 fn report(linked: &Linked<'_>, deadlock: &Deadlock, advice: Option<&Advice>, sink: &mut Sink<'_>) {
