@@ -50,7 +50,10 @@ pub(super) fn replaced(comparison: &Comparison, compared: Compared<'_>) -> Vec<G
 }
 
 fn describe_edited(old: &Address, new: &Address) -> Option<String> {
-    if old.url != new.url {
+    // GitHub ignores the case of owners and repositories. Other servers may not.
+    let is_same_on_github =
+        old.url.starts_with("github.com/") && old.url.eq_ignore_ascii_case(&new.url);
+    if old.url != new.url && !is_same_on_github {
         return Some("the change gives it another URL".to_owned());
     }
     if old.reference == new.reference {

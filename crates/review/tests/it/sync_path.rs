@@ -82,3 +82,35 @@ fn a_rejected_update_needs_no_recovery() {
             .contains("kubectl")
     );
 }
+
+#[test]
+fn only_github_is_known_to_ignore_case() {
+    for (address, verdict) in [
+        ("github.com/«acme|Acme»/fleet", Verdict::Safe),
+        ("github.com/acme/«Fleet|fleet»", Verdict::Safe),
+        ("github.com/«acme|other»/fleet", Verdict::NotProven),
+        ("git.example.org/«acme|Acme»/fleet", Verdict::NotProven),
+    ] {
+        let files = repository(&claim("a")).replace("git.example.org/fleet", address);
+        assert_eq!(plain_review(&files).verdict, verdict, "{address}");
+    }
+}
+
+#[test]
+fn helm_controller_may_move_while_its_old_pod_runs() {
+    for (name, strategy, is_reported) in [
+        ("helm-controller", "RollingUpdate", false),
+        ("helm-controller", "Recreate", true),
+        ("source-controller", "Recreate", true),
+    ] {
+        let controller = format!(
+            "apiVersion: apps/v1\nkind: Deployment\nmetadata: {{name: {name}, namespace: flux-system}}\n\
+             spec:\n  strategy: {{type: {strategy}}}\n  selector: {{matchLabels: {{app: a}}}}\n  \
+             template:\n    metadata: {{labels: {{app: a}}}}\n    \
+             spec:\n      nodeSelector: {{pool: «a|b»}}\n      \
+             containers: [{{name: manager, image: 'ghcr.io/fluxcd/{name}:v1.3.0'}}]\n"
+        );
+        let markdown = plain_review(&repository(&controller)).markdown;
+        assert_eq!(markdown.contains("FL-D044"), is_reported, "{markdown}");
+    }
+}

@@ -11,7 +11,7 @@ use transition::internal::Sides;
 use yaml::Node;
 
 use super::edits::{self, FieldEdit};
-use super::members::{KUSTOMIZE_CONTROLLER, SOURCE_CONTROLLER, SyncPath};
+use super::members::{HELM_CONTROLLER, KUSTOMIZE_CONTROLLER, SOURCE_CONTROLLER, SyncPath};
 use super::objects::is_harmless_metadata;
 use super::{Hazard, flags};
 
@@ -123,6 +123,10 @@ impl Context<'_> {
         match field {
             // Another rule reports a PriorityClass that is missing.
             ["priorityClassName" | "terminationGracePeriodSeconds" | "enableServiceLinks"] => true,
+            [
+                "nodeSelector" | "affinity" | "topologySpreadConstraints",
+                ..,
+            ] if self.may_move() => true,
             ["topologySpreadConstraints"] => {
                 let mut constraints = edit.new.into_iter().flat_map(Node::items);
                 edit.only_removes() || constraints.all(is_always_schedulable)
@@ -144,6 +148,16 @@ impl Context<'_> {
             ["volumes", name, ..] => self.is_new_scratch_space(name, edit),
             _ => false,
         }
+    }
+
+    /// Whether commits arrive wherever the new pod is scheduled, and even if no node fits it.
+    fn may_move(&self) -> bool {
+        let Object { identity, node, .. } = self.deployment.head;
+        let keeps_old_pod = node.str_at(&["spec", "strategy", "type"]) != Some("Recreate")
+            && node.path(&["spec", "strategy", "rollingUpdate"]).is_none();
+
+        // The other controllers may fetch or decrypt with the network and identity of their node.
+        identity.name == HELM_CONTROLLER && keeps_old_pod
     }
 
     fn is_harmless_in_container(&self, field: &[&str], edit: &FieldEdit<'_>) -> bool {

@@ -75,15 +75,27 @@ fn is_harmless_in_source(field: &[&str], edit: &FieldEdit<'_>, source: Sides<&Ob
         ["insecure"] => edit.keeps("false"),
         ["recurseSubmodules"] => edit.becomes("false"),
         ["include"] => edit.only_removes(),
-        ["url"] => edit.is_equal_by(|url| {
-            url.trim_end_matches('/')
-                .trim_end_matches(".git")
-                .replacen(":22/", "/", 1)
-        }),
+        ["url"] => edit.is_equal_by(comparable_url),
         ["ref", ..] => revision(source.base) == revision(source.head),
         ["verify", "mode"] => edit.is_equal_by(str::to_lowercase) || edit.keeps("HEAD"),
         _ => false,
     }
+}
+
+/// Normalises a URL, but keeps its protocol and user, on which authentication depends.
+fn comparable_url(url: &str) -> String {
+    let url = url
+        .trim_end_matches('/')
+        .trim_end_matches(".git")
+        .replacen(":22/", "/", 1);
+
+    // GitHub ignores the case of owners and repositories. Other servers may not.
+    for server in ["https://github.com/", "ssh://git@github.com/"] {
+        if url.starts_with(server) {
+            return url.to_ascii_lowercase();
+        }
+    }
+    url
 }
 
 /// Returns the revision that a source follows, with the precedence of source-controller.
