@@ -212,6 +212,6 @@ fn the_files_of_a_disabled_kustomization_reach_no_cluster() {
     ] {
         plain_review(&files)
             .assert(Verdict::Safe, false)
-            .says("no cluster changes");
+            .says("reaches no cluster");
     }
 }
