@@ -131,7 +131,7 @@ fn is_enforced(linked: &Linked<'_>, cluster: &str, objection: &Objection<'_>) ->
         };
     }
 
-    // Somebody reads the object, so without a replacement the operator is installed outside Git.
+    // The object must have a reader, so without a replacement the operator is installed outside Git.
     let mut replacements = validation.replaced_by.iter();
     if replacements.any(|name| !installations(linked, cluster, name).is_empty()) {
         return Some(false);

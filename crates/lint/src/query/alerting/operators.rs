@@ -131,7 +131,7 @@ impl Parser<'_, '_> {
         let is_numeric = |side| matches!(side, Type::Scalar | Type::Vector | Type::Any);
 
         let problem = if modifiers.returns_bool && !is_comparison {
-            "is no comparison, so it cannot have `bool`"
+            "is not a comparison, so it cannot have `bool`"
         } else if is_set && modifiers.changes_cardinality {
             "allows no grouping or filling"
         } else if self.is_metricsql() {

@@ -49,7 +49,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
     for overrun in linked.exhausted_retries() {
         let certain = overrun.best.is_some_and(|best| best > overrun.patience);
 
-        // Whoever gives the rule a level wants it to decide reviews.
+        // A configured level means that the rule should decide reviews.
         let has_level = linked.config.rules.level(RULE.id, RULE.name).is_some();
         let rebuild_only = !certain
             && !has_level

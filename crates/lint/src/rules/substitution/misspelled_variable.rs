@@ -95,7 +95,7 @@ fn check(linked: &Linked<'_>, sink: &mut Sink<'_>) {
             continue;
         };
 
-        // A further user of an old line loses nothing, unless somebody sets the intended variable.
+        // A further user of an old line loses nothing, unless the intended variable is set.
         let is_existing = !maybe_set.contains(name.as_str())
             && base.as_ref().is_some_and(|base| {
                 base.undefined.contains_key(name.as_str()) && base.common(name).is_some()

@@ -119,7 +119,7 @@ fn is_meant(it: &LinkedContainer<'_>, mount: &Mount, path: &str) -> bool {
         return true;
     }
 
-    // `/backup.sh` is no misspelling of `/backups`.
+    // `/backup.sh` is not a misspelling of `/backups`.
     let mut different = mount
         .path
         .split('/')
