@@ -216,7 +216,7 @@ const WIDE: &[Edit] = &[
     (
         ".fluxlint/externals/clusters.west.lock",
         "",
-        "version: 1\nentrypoint: clusters/west\nkinds: {Secret: {listed: [flux-system], objects: {flux-system/login: {}}}}\n",
+        "version: 1\nentrypoint: clusters/west\nkinds: {Secret: {listed: [flux-system], objects: {flux-system/login: {}}}}\ncrds: 0\n",
     ),
 ];
 
