@@ -31,7 +31,7 @@ pub struct View<'a> {
     pub selects_rules: bool,
 }
 
-/// How a run ends.
+/// The outcome of a run.
 #[derive(Clone, Copy)]
 pub struct Exit {
     /// Whether the exit status is 1.

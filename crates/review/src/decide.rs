@@ -96,7 +96,7 @@ impl Limits {
             Automerge::Always => true,
         };
 
-        // Nobody reads the warnings and gaps of a change that merges by itself.
+        // No reviewer reads the warnings and gaps of a change that merges by itself.
         if is_automerge {
             return Limits {
                 fail_on: gate.fail_on.min(Severity::Warning),
@@ -210,11 +210,11 @@ fn effect(entry: &Entry, is_accepted: bool, limits: Limits) -> Effect {
     }
 }
 
-/// Whether nobody can be assumed to have seen a silenced finding.
+/// Whether a silenced finding may have escaped review.
 fn needs_a_look(item: &Item, silencer: &Silencer, limits: Limits) -> bool {
     match silencer {
         _ if item.severity == Level::Info => false,
-        // Whoever merges the change reads its edits to the settings, unless that is a bot.
+        // A reviewer reads the edits to the settings, but a bot does not.
         Silencer::Change => limits.is_automerge,
         // The comment that approved PostgreSQL 16 is still there when a bot moves on to 17.
         Silencer::Suppression { is_permanent, .. } => {

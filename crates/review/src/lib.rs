@@ -49,7 +49,7 @@ pub use request::{Policy, Request};
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Answer {
-    /// How safe the change is.
+    /// The verdict on the change.
     pub verdict: Verdict,
     /// Whether the policy rejects the change, so that `fluxlint review` would exit with 1.
     pub fails: bool,

@@ -18,7 +18,7 @@ use crate::upgrade::Upgrade;
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Request {
-    /// What fails the review.
+    /// The conditions that fail the review.
     pub policy: Policy,
     #[doc(hidden)]
     pub base: Project,

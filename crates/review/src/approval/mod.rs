@@ -131,7 +131,7 @@ impl Approvals {
                     continue;
                 }
 
-                // Whoever writes the commit message of an update is the bot that merges it.
+                // The bot that merges an update also writes its commit message.
                 // A tenant decides about its data, but not about the rules of its fleet.
                 if (is_automerge || gate.has_tenant)
                     && given.commit.is_some()

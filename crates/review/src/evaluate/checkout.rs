@@ -26,7 +26,7 @@ pub(super) fn add(
     let compared: BTreeSet<&EcoString> = clusters.flat_map(|own| &own.compared).collect();
     let untracked = engine::internal::untracked(head);
 
-    // An untracked file that no build reads, such as the report of an earlier run, is no change.
+    // An untracked file that no build reads, such as the report of an earlier run, is not a change.
     let changed = evaluation.account.changed.iter();
     let changed_files = changed
         .filter(|path| untracked.binary_search(path).is_err() || compared.contains(path))

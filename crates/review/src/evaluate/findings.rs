@@ -43,7 +43,7 @@ impl FindingId {
     }
 }
 
-/// What makes the findings of two views the same.
+/// The identity of a finding across views.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Subject {
     id: FindingId,
@@ -191,7 +191,7 @@ impl Evaluation {
             let item = reader.item(rendered, finding);
             let mut digest = values.of_finding(finding, &item);
 
-            // Whoever accepts a failed build accepts the edits that it has kept from being checked.
+            // Accepting a failed build also accepts the edits that it has kept from being checked.
             unbuilt = failed_builds(rendered, finding);
             if !unbuilt.is_empty()
                 && let Some(own) = self.account.clusters.get(&finding.entrypoint)
